@@ -51,12 +51,7 @@ export interface FirstAccess {
 const saltBytes = 26;
 
 export function firstAccessRecords(access: FirstAccess, random: Random): readonly MetadataRecordInit[] {
-  const users = (access.users ?? []).map((user): MetadataRecordInit => {
-    const { iterations = scramIterationsMin, mechanism, name, salt = random.bytes(saltBytes), secret } = user;
-    const saltedPassword =
-      "saltedPassword" in secret ? secret.saltedPassword : stretched(secret.password, salt, iterations, mechanism);
-    return scramCredentialRecord({ name, mechanism: scramMechanismCode[mechanism], salt, iterations, saltedPassword });
-  });
+  const users = (access.users ?? []).map((user) => scramCredentialRecord(upsertionOf(user, random)));
   const rights = (access.rights ?? []).map(
     ({ isDenied, isPrefix, ...right }): MetadataRecordInit => ({
       type: "AccessControlEntryRecord",
@@ -71,6 +66,14 @@ export function firstAccessRecords(access: FirstAccess, random: Random): readonl
     }),
   );
   return [...users, ...rights];
+}
+
+/** The user as AlterUserScramCredentials takes it. */
+export function upsertionOf(user: ScramUserSpecification, random: Random) {
+  const { iterations = scramIterationsMin, mechanism, name, salt = random.bytes(saltBytes), secret } = user;
+  const saltedPassword =
+    "saltedPassword" in secret ? secret.saltedPassword : stretched(secret.password, salt, iterations, mechanism);
+  return { name, mechanism: scramMechanismCode[mechanism], salt, iterations, saltedPassword };
 }
 
 function stretched(password: string, salt: Buffer, iterations: number, mechanism: ScramMechanism): Buffer {

@@ -51,7 +51,9 @@ import { type TcpLimits, TcpNetwork } from "@blumfeld/host/transport";
 import { brokerConfigFrom } from "./broker-config.ts";
 import { BrokerHealth, type BrokerHealthParts, type Trouble } from "./broker-health.ts";
 import { replicasOutOfSync, showControllerMetrics } from "./controller-metrics.ts";
+import { applyDeclaredUsers } from "./declared-users.ts";
 import { DiskReserves } from "./disk-reserves.ts";
+import type { ScramUserSpecification } from "./first-access.ts";
 import { createFirstTopics, type FirstTopic } from "./first-topics.ts";
 import { guardedClock } from "./guarded-clock.ts";
 import { cleanerSettingsFrom, logConfigFrom } from "./log-config.ts";
@@ -81,6 +83,7 @@ export interface NodeParts {
   readonly onFailure: (error: unknown) => void;
   /** Metadata records that a new cluster starts with. Ignored if the directories are formatted. */
   readonly firstRecords?: readonly MetadataRecordInit[] | undefined;
+  readonly declaredUsers?: readonly ScramUserSpecification[] | undefined;
   readonly topics?: readonly FirstTopic[] | undefined;
   /** A clock, disk and network to use instead of the machine's, for example in a simulation. */
   readonly ports?: NodePorts | undefined;
@@ -328,6 +331,7 @@ async function composeBroker(
   const remoteStorage = parts.remoteStorage ?? remoteStorageFrom(settings, ports.disk);
   await node.catchUp();
   await adoptPendingFolders(node, ports);
+  if (parts.declaredUsers !== undefined) await applyDeclaredUsers(node, parts.declaredUsers, ports);
   const onOffline: ((directory: string) => void)[] = [(directory) => node.onDirectoryFailure(directory)];
   const onMoved: NonNullable<LogManagerOptions["onMoved"]>[] = [];
   const { spaceOf } = composition.reserves;

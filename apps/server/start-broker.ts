@@ -6,7 +6,7 @@ import type { BrokerSettings } from "@blumfeld/core/model/settings";
 import { silentLogger } from "@blumfeld/host/logging";
 import { MetricRegistry } from "@blumfeld/host/metrics";
 import { systemRandom } from "@blumfeld/host/process";
-import { type FirstAccess, firstAccessRecords } from "./first-access.ts";
+import { type FirstAccess, firstAccessRecords, type ScramUserSpecification } from "./first-access.ts";
 import type { FirstTopic } from "./first-topics.ts";
 import { startMetricsPage } from "./metrics-page.ts";
 import { type RunningNode, startNode } from "./node.ts";
@@ -16,6 +16,8 @@ import { configureNode, type NodeOptions } from "./options.ts";
 export interface StartOptions extends NodeOptions {
   /** Users and ACLs for a new cluster. Ignored if the cluster exists already. */
   readonly firstAccess?: FirstAccess;
+  /** SCRAM users. Those that were added, changed or removed here since the last start are so in the cluster too. */
+  readonly declaredUsers?: readonly ScramUserSpecification[];
   /** Keys outside the data directory, which an administrator's backup or standby may copy over TLS. */
   readonly keyFiles?: KeyFiles;
   /** Topics that the broker creates before it is ready. Those that exist stay as they are. */
@@ -96,6 +98,7 @@ export async function startBroker(options: StartOptions = {}): Promise<RunningBr
     firstRecords,
     keyFiles: options.keyFiles,
     topics: options.topics,
+    declaredUsers: options.declaredUsers,
     onFailure,
     onProgress,
     schemaRegistryUrl,

@@ -65,7 +65,10 @@ export class Machine implements Nodes {
         line.startsWith('{"') ? `{"broker":${nodeId},${line.slice(1)}` : `broker ${nodeId}: ${line}`;
       // A topic may need all brokers, and the others start only when the first is ready.
       const topics = core === count - 1 ? own.topics : undefined;
-      const environment = { [nodeOptionsVariable]: JSON.stringify({ properties: own.properties, topics }) };
+      const declaredUsers = core === 0 ? own.declaredUsers : undefined;
+      const environment = {
+        [nodeOptionsVariable]: JSON.stringify({ properties: own.properties, topics, declaredUsers }),
+      };
       return new NodeProcess({ nodeId, args: argumentsOf(own), environment, label, restartMs }, supervision);
     });
   }

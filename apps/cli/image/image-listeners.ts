@@ -2,7 +2,7 @@
 // node that is its own controller.
 import { formatHostAndPort, parseListener } from "@blumfeld/core/model/settings";
 import { CliFailure } from "@blumfeld/terminal/failure";
-import { exitCode } from "@blumfeld/terminal/io";
+import { type CliIo, exitCode } from "@blumfeld/terminal/io";
 
 type Pairs = Map<string, string>;
 
@@ -55,9 +55,30 @@ export function removeZooKeeper(pairs: Pairs): string | null {
   const sign = signOfSeveralBrokers(pairs);
   if (sign === null)
     return `${ignored}. This node is a cluster of its own; several nodes need KAFKA_PROCESS_ROLES and KAFKA_CONTROLLER_QUORUM_VOTERS`;
-  throw new CliFailure(
+  throw severalBrokers(sign, pairs);
+}
+
+/**
+ * Refuses the first brokers of a numbered series, each of which would become a cluster of its own. Single brokers are
+ * often called kafka1, and sometimes kafka0 or kafka-1; those say that one replica of the groups' offsets is enough.
+ */
+export function refuseFirstOfSeveral(pairs: Pairs, environment: CliIo["environment"]): void {
+  const isSet = (name: string): boolean => Boolean(environment[`KAFKA_${name}`] || environment[`KAFKA_CFG_${name}`]);
+  if (!isSet("ZOOKEEPER_CONNECT")) return;
+  const first = isSet("OFFSETS_TOPIC_REPLICATION_FACTOR") ? /^[a-z_-]+[_-]0+(\.|$)/i : /^[a-z_-]+(0+|[_-]0*1)(\.|$)/i;
+  const host = advertisedHosts(pairs).find((each) => first.test(each));
+  if (host !== undefined) throw severalBrokers(signOfHost(host), pairs);
+}
+
+const signOfHost = (host: string): string => `the broker on the host ${host} seems to be one of several brokers`;
+
+const advertisedHosts = (pairs: Pairs): string[] =>
+  entriesOf(pairs.get("advertised.listeners")).flatMap((entry) => parseListener(entry)?.host ?? []);
+
+function severalBrokers(sign: string, pairs: Pairs): CliFailure {
+  return new CliFailure(
     `${sign}, and they cannot find each other through ZooKeeper`,
-    `give each broker these variables, with its own id and the first broker's id and host name:\n${kraftLines(pairs)}`,
+    `if it is the only one, remove its variables for ZooKeeper. Otherwise give each broker these variables, with its own id and the first broker's id and host name:\n${kraftLines(pairs)}`,
     exitCode.usage,
   );
 }
@@ -67,12 +88,11 @@ function signOfSeveralBrokers(pairs: Pairs): string | null {
   if (replicated !== undefined) return `${replicated.join("=")} needs several brokers`;
   // The second broker of a file is usually called kafka2 or kafka-2, and has the id 2, or 1 if the ids begin at 0.
   const id = Number(pairs.get("node.id") ?? pairs.get("broker.id") ?? -1);
-  const hosts = entriesOf(pairs.get("advertised.listeners")).flatMap((entry) => parseListener(entry)?.host ?? []);
-  const numbered = hosts.find((host) => {
-    const number = Number(/^[a-z_-]+(\d+)$/i.exec(host)?.[1]);
-    return number > 1 && [-1, number, number - 1].includes(id);
+  const numbered = advertisedHosts(pairs).find((host) => {
+    const number = Number(/^[a-z_-]+(\d+)(\.|$)/i.exec(host)?.[1]);
+    return number > 1 && [-1, number, number - 1, number + 1].includes(id);
   });
-  return numbered === undefined ? null : `the broker on the host ${numbered} seems to be one of several brokers`;
+  return numbered === undefined ? null : signOfHost(numbered);
 }
 
 /** The lines of a compose file that make the first broker the controller of all. */

@@ -69,12 +69,15 @@ test("formatted data keeps its id, and is refused if the variable names another"
   expect(() => prepare({ CLUSTER_ID: "a b" })).toThrow("CLUSTER_ID=a b");
 });
 
-test("users are stored for both SCRAM mechanisms at the first start, and a later start says so", () => {
+test("users are stored for both SCRAM mechanisms at the first start, and a later start declares them again", () => {
   const environment = { ...withSasl, KAFKA_CLIENT_USERS: "the-user", KAFKA_CLIENT_PASSWORDS: "secret" };
   const { dataDirectory, warnings } = prepare(environment);
   expect(readFileSync(`${dataDirectory}/bootstrap.checkpoint`, "latin1").match(/the-user/g)).toHaveLength(2);
   expect(warnings).toEqual([]);
-  expect(prepare(environment, { dataDirectory }).warnings).toEqual([expect.stringContaining("SCRAM keeps the users")]);
+  expect(prepare(environment, { dataDirectory }).options.declaredUsers).toMatchObject([
+    { name: "the-user" },
+    { name: "the-user" },
+  ]);
 });
 
 test.each([
@@ -124,4 +127,37 @@ test.each([
   { ...withSasl, KAFKA_AUTHORIZER_CLASS_NAME: "kafka.security.auth.SimpleAclAuthorizer", KAFKA_ACL_ENABLE: "true" },
 ])("an unknown variable that leaves nothing open is accepted in %o", (environment) => {
   expect(() => prepare(environment, { storage: "memory" })).not.toThrow();
+});
+
+test("unknown names about security are refused beside a properties file, and in it", () => {
+  const lines =
+    "node.id=2\nprocess.roles=broker\ncontroller.listener.names=C\ncontroller.quorum.voters=1@127.0.0.1:1\n";
+  const start = (environment: CliIo["environment"], line: string) => () =>
+    prepare(environment, { storage: "memory", propertiesFile: fileWith(lines + line) });
+  expect(start({ KAFKA_SASL_USERS: "a" }, "")).toThrow("sasl.users are unknown");
+  expect(start({ KAFKA_CFG_SASL_USERS: "a" }, "")).toThrow("sasl.users are unknown");
+  expect(start({}, "listener=SASL_SSL://:1")).toThrow("listener are unknown");
+  expect(start({}, "zookeeper.set.acl=true\nsecurity.protocol=PLAINTEXT")).not.toThrow();
+});
+
+const ofZooKeeper = (host: string) => ({
+  KAFKA_CFG_ZOOKEEPER_CONNECT: "127.0.0.1:1",
+  KAFKA_CFG_ADVERTISED_LISTENERS: `PLAINTEXT://${host}:9092`,
+});
+
+test.each(["kafka-0", "kafka-1", "kafka-2", "kafka0", "broker_01", "kafka-0.brokers", "kafka-2.brokers"])(
+  "%s is one of several brokers of the ZooKeeper era",
+  (host) => expect(() => prepare(ofZooKeeper(host))).toThrow(`${host} seems to be one of several`),
+);
+
+test("a numbered broker starts if it shows that it is alone, or has run before", () => {
+  const single = { KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR: "1" };
+  expect(() => prepare({ ...ofZooKeeper("kafka-0"), ...single })).toThrow("one of several");
+  expect(() => {
+    prepare(ofZooKeeper("kafka1"));
+    prepare({ ...ofZooKeeper("kafka-1"), ...single });
+    prepare({ ...ofZooKeeper("kafka-0"), ...broker });
+    const { dataDirectory } = prepare({ KAFKA_ADVERTISED_LISTENERS: "PLAINTEXT://kafka-0:9092", CLUSTER_ID: "id" });
+    prepare(ofZooKeeper("kafka-0"), { dataDirectory });
+  }).not.toThrow();
 });

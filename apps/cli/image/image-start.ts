@@ -11,7 +11,13 @@ import { clusterIdOf } from "../cluster/cluster-id.ts";
 import { bitnamiNodeIn } from "./image-bitnami.ts";
 import { defaultPassword, type Login } from "./image-bitnami-logins.ts";
 import { formatPlanIn } from "./image-format.ts";
-import { addOwnController, deriveListeners, removeZooKeeper, secureProtocol } from "./image-listeners.ts";
+import {
+  addOwnController,
+  deriveListeners,
+  refuseFirstOfSeveral,
+  removeZooKeeper,
+  secureProtocol,
+} from "./image-listeners.ts";
 import { ownSettingsOf } from "./image-own-settings.ts";
 import { readJaasFile, readKeyStores } from "./image-secrets.ts";
 import { imageVariablesIn, setDefault, topicsIn } from "./image-variables.ts";
@@ -27,6 +33,9 @@ const ofConfluentServer = /^(CONFLUENT_|KAFKA_CONFLUENT_(?!SCHEMA_REGISTRY_|BASI
 const formerAuthorizer = /^kafka\.security\.(authorizer\.AclAuthorizer|auth\.SimpleAclAuthorizer)$/;
 /** The settings of Confluent Server, and those of the authorizer, which the node's own list does not have. */
 const knownElsewhere = /^(confluent\.|super\.users$|allow\.everyone\.if\.no\.acl\.found$)/;
+/** Old properties files still have these, which never protected a listener. */
+const ofZooKeeperEra = /^(zookeeper|password\.encoder)\./;
+const isOff = /^(|false|PLAINTEXT)$/i;
 const aboutLogins = /(^|\.)(users?|passwords?)$/;
 const aboutRights = /(^|\.)(acls?|authoriz\w*|authoris\w*)(\.|$)/;
 const aboutSecurity = /(^|\.)(sasl|ssl|tls|jaas|acls?|auth\w*|users?|passwords?|security)(\.|$)/;
@@ -37,21 +46,24 @@ export function withImageVariables(original: CliIo, options: StartOptions): Star
   // Variables that name the node's roles replace a properties file. An empty file turns the defaults of a single node
   // off.
   const isWhole = settings.has("process.roles") && options.propertiesFile === undefined;
+  const declaredUsers = logins.flatMap(scramUsersOf);
   const given: StartOptions = {
     ...options,
     ...(isWhole ? { propertiesFile: devNull } : {}),
+    declaredUsers,
     topics: [...(options.topics ?? []), ...topicsIn(io.environment)],
     properties: { ...options.properties, ...Object.fromEntries(settings) },
   };
   // The address of --listen says nothing about the directories, and what it advertises is not known yet.
   const { settings: ofNode } = configureNode({ ...given, host: undefined, port: undefined });
-  refuseUnknownSecurity(settings, ofNode, hasDefaultPassword);
+  const own = [...ownSettingsOf(options)].filter(([name, value]) => !ofZooKeeperEra.test(name) && !isOff.test(value));
+  const all = new Map([...own, ...settings]);
+  refuseUnknownSecurity(all, ofNode, hasDefaultPassword);
   if (options.storage === "memory") return given;
   checkOwners(ofNode.shape.logDirectories);
-  if (logins.length > 0 && existsSync(`${ofNode.shape.metadataLogDirectory}/meta.properties`))
-    io.error(
-      "blum: SCRAM keeps the users of the first start, whatever the variables say now; change them with `blum user`\n",
-    );
+  // A node that has data has run alone before, so it keeps starting.
+  if (!all.has("process.roles") && !existsSync(`${ofNode.shape.metadataLogDirectory}/meta.properties`))
+    refuseFirstOfSeveral(settings, original.environment);
   // Nodes that name their voters must agree on the id, also if their roles are in a file.
   const id =
     io.environment.CLUSTER_ID ||
@@ -61,7 +73,7 @@ export function withImageVariables(original: CliIo, options: StartOptions): Star
   const found = formatStorage(ofNode, {
     ...formatPlanIn(io.environment, ofNode),
     clusterId,
-    records: firstAccessRecords({ users: logins.flatMap(scramUsersOf) }, systemRandom),
+    records: firstAccessRecords({ users: declaredUsers }, systemRandom),
     ignoreFormatted: true,
   }).clusterId;
   if (io.environment.CLUSTER_ID && found !== clusterId)
@@ -132,7 +144,7 @@ function refuseUnknownSecurity(
     .map(([name]) => name);
   const refusal = (culprits: readonly string[], lack: string): CliFailure =>
     new CliFailure(
-      `the variables for ${culprits.join(", ")} are unknown, and without them this node would ${lack}`,
+      `the settings or variables for ${culprits.join(", ")} are unknown, and without them this node would ${lack}`,
       "write them as docs/deployment/docker.md shows, or remove them if the node is meant to be open",
       exitCode.usage,
     );

@@ -1,0 +1,92 @@
+// Keeps SCRAM credentials in step with the users that a broker is given at each start. The broker remembers what it was
+// given last time, and passes on only the differences. So the changes of an administrator stay.
+import { ownOrigin } from "@blumfeld/broker";
+import type { MetadataNode } from "@blumfeld/broker/metadata";
+import type { Disk, Logger, Random } from "@blumfeld/core/base";
+import { readBootstrap, scramMechanismCode } from "@blumfeld/core/controller";
+import { ApiKey, ErrorCode, errorOf, type MetadataRecord } from "@blumfeld/core/protocol";
+import { readSnapshot, SnapshotDamaged, writeSnapshotNow } from "@blumfeld/core/quorum";
+import { firstAccessRecords, type ScramUserSpecification, upsertionOf } from "./first-access.ts";
+import { StartRefused } from "./start-refused.ts";
+
+interface UserPorts {
+  readonly disk: Disk;
+  readonly random: Random;
+  readonly logger: Logger;
+}
+
+const fileName = "declared-users.checkpoint";
+const head = { id: { endOffset: 0, epoch: 0 }, lastContainedMs: 0, nowMs: 0, quorum: null };
+const requestMsMax = 30_000;
+/** Another broker with the same users may have been faster. */
+const accepted: readonly number[] = [ErrorCode.NONE, ErrorCode.RESOURCE_NOT_FOUND];
+
+const credentialsIn = (records: readonly MetadataRecord[]) =>
+  records.flatMap((record) => (record.type === "UserScramCredentialRecord" ? [record.value] : []));
+type Credential = ReturnType<typeof credentialsIn>[number];
+
+export async function applyDeclaredUsers(
+  node: MetadataNode,
+  users: readonly ScramUserSpecification[],
+  ports: UserPorts,
+): Promise<void> {
+  const { disk, logger, random } = ports;
+  const directory = node.settings.shape.metadataLogDirectory;
+  const isRemembered = disk.status(`${directory}/${fileName}`) !== null;
+  if (!isRemembered && users.length === 0) return;
+  const former = isRemembered ? rememberedIn(disk, directory) : formattedIn(disk, directory);
+  const deletions = former.filter((credential) => !users.some((user) => isOf(user, credential)));
+  const upsertions = users
+    .filter((user) => !former.some((credential) => isOf(user, credential) && hasPassword(user, credential, random)))
+    .map((user) => upsertionOf(user, random));
+  if (deletions.length + upsertions.length === 0 && isRemembered) return;
+  // A request may name a user only once.
+  for (const code of new Set([...deletions, ...upsertions].map(({ mechanism }) => mechanism))) {
+    const isOwn = ({ mechanism }: { readonly mechanism: number }): boolean => mechanism === code;
+    const request = {
+      deletions: deletions.filter(isOwn),
+      upsertions: upsertions.filter(isOwn),
+      hashes: null,
+      keyFiles: null,
+    };
+    const { results } = await node.channel.request(ApiKey.AlterUserScramCredentials, request, ownOrigin(requestMsMax));
+    const failed = results.filter(({ errorCode }) => !accepted.includes(errorCode));
+    for (const { errorCode, user } of failed)
+      logger.error(
+        { user },
+        `the SCRAM login of ${user} is outdated (${errorOf(errorCode).name}); change it with \`blum user\`, or allow this node Alter on the cluster`,
+      );
+    if (failed.length > 0) return;
+  }
+  await node.catchUp();
+  writeSnapshotNow(disk, directory, head, firstAccessRecords({ users }, random), fileName);
+}
+
+function rememberedIn(disk: Disk, directory: string): Credential[] {
+  try {
+    return credentialsIn([...readSnapshot(disk, `${directory}/${fileName}`)].flatMap(({ records }) => records));
+  } catch (error) {
+    if (!(error instanceof SnapshotDamaged)) throw error;
+    throw new StartRefused("disk", error.message, "remove the file, and check the logins with `blum user list`", error);
+  }
+}
+
+/** Declared users get both mechanisms when the node is formatted. One with a single mechanism was added otherwise. */
+function formattedIn(disk: Disk, directory: string): Credential[] {
+  const records = readBootstrap(disk, directory);
+  const all = records === null || "kind" in records ? [] : credentialsIn(records);
+  return all.filter((one) => all.some((other) => other !== one && other.name === one.name));
+}
+
+function isOf({ mechanism, name }: ScramUserSpecification, credential: Credential): boolean {
+  return name === credential.name && scramMechanismCode[mechanism] === credential.mechanism;
+}
+
+function hasPassword(
+  user: ScramUserSpecification,
+  { iterations, salt, storedKey }: Credential,
+  random: Random,
+): boolean {
+  const records = firstAccessRecords({ users: [{ ...user, salt, iterations }] }, random);
+  return credentialsIn(records as readonly MetadataRecord[])[0]!.storedKey.equals(storedKey);
+}
