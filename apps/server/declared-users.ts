@@ -6,8 +6,8 @@ import type { Disk, Logger, Random } from "@blumfeld/core/base";
 import { readBootstrap, scramMechanismCode } from "@blumfeld/core/controller";
 import { ApiKey, ErrorCode, errorOf, type MetadataRecord } from "@blumfeld/core/protocol";
 import { readSnapshot, SnapshotDamaged, writeSnapshotNow } from "@blumfeld/core/quorum";
+import { StartRefused } from "./base/start-refused.ts";
 import { firstAccessRecords, type ScramUserSpecification, upsertionOf } from "./first-access.ts";
-import { StartRefused } from "./start-refused.ts";
 
 interface UserPorts {
   readonly disk: Disk;

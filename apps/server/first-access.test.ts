@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { Admin } from "@blumfeld/client";
 import { systemRandom } from "@blumfeld/host/process";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { formatStorage } from "./base/format.ts";
 import { firstAccessRecords, parseScramUser } from "./first-access.ts";
-import { formatStorage } from "./format.ts";
 import { configureNode } from "./options.ts";
 import { startBroker } from "./start-broker.ts";
 

@@ -17,7 +17,7 @@ import {
   type ScramMechanism,
   scramMechanisms,
 } from "@blumfeld/core/security";
-import { StartRefused } from "./start-refused.ts";
+import { StartRefused } from "./base/start-refused.ts";
 
 export interface ScramUserSpecification {
   readonly name: string;

@@ -4,7 +4,7 @@ import { ownOrigin } from "@blumfeld/broker";
 import type { MetadataNode } from "@blumfeld/broker/metadata";
 import { type Clock, type Logger, sleep, type Timers } from "@blumfeld/core/base";
 import { ApiKey, ErrorCode, errorOf } from "@blumfeld/core/protocol";
-import { StartRefused } from "./start-refused.ts";
+import { StartRefused } from "./base/start-refused.ts";
 
 export interface FirstTopic {
   readonly name: string;

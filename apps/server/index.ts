@@ -4,16 +4,17 @@
 //   // any Kafka client connects to broker.bootstrap
 
 export { createProcessLogger, type LogLevel, type ProcessLogger, silentLogger } from "@blumfeld/host/logging";
-export { controllerCountOf, type PlannedNode, planCluster } from "./cluster-plan.ts";
-export { type FirstAccess, firstAccessRecords, parseScramUser, type ScramUserSpecification } from "./first-access.ts";
-export type { FirstTopic } from "./first-topics.ts";
-export { type FormatPlan, type Formatted, formatStorage } from "./format.ts";
+export { type FormatPlan, type Formatted, formatStorage } from "./base/format.ts";
 export {
   type InitialControllers,
   parseFeatures,
   parseInitialControllers,
   parseReleaseVersion,
-} from "./format-options.ts";
+} from "./base/format-options.ts";
+export { type StartRefusalCode, StartRefused } from "./base/start-refused.ts";
+export { controllerCountOf, type PlannedNode, planCluster } from "./cluster-plan.ts";
+export { type FirstAccess, firstAccessRecords, parseScramUser, type ScramUserSpecification } from "./first-access.ts";
+export type { FirstTopic } from "./first-topics.ts";
 export { freePorts } from "./free-ports.ts";
 export type { NodePorts } from "./node.ts";
 export { clusterDirectory, restoreNodeFolders } from "./node-folders.ts";
@@ -37,4 +38,3 @@ export {
   type RunningCluster,
   startCluster,
 } from "./start-cluster.ts";
-export { type StartRefusalCode, StartRefused } from "./start-refused.ts";

@@ -13,7 +13,7 @@ import {
 import { type Offset, partitionIndexOf } from "@blumfeld/core/model";
 import type { BrokerSettings } from "@blumfeld/core/model/settings";
 import { inspectMetadataFolder, quorumBatchBytesMax, type Storage } from "@blumfeld/core/quorum";
-import { StartRefused } from "./start-refused.ts";
+import { StartRefused } from "./base/start-refused.ts";
 
 export const metadataTopic = "__cluster_metadata";
 

@@ -5,8 +5,8 @@
 import { counted } from "@blumfeld/core/base";
 import { formatHostAndPort } from "@blumfeld/core/model/settings";
 import { type MetricRegistry, metricsContentType } from "@blumfeld/host/metrics";
+import { addressRefused } from "./base/start-refused.ts";
 import type { Trouble } from "./broker-health.ts";
-import { addressRefused } from "./start-refused.ts";
 
 export interface MetricsPage {
   readonly url: string;

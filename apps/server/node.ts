@@ -48,6 +48,7 @@ import { brokerDisk, MemoryDisk } from "@blumfeld/host/disk";
 import type { MetricRegistry } from "@blumfeld/host/metrics";
 import { machineName, systemClock, systemRandom, systemTimers } from "@blumfeld/host/process";
 import { type TcpLimits, TcpNetwork } from "@blumfeld/host/transport";
+import { addressRefused, diskRefused, StartRefused } from "./base/start-refused.ts";
 import { brokerConfigFrom } from "./broker-config.ts";
 import { BrokerHealth, type BrokerHealthParts, type Trouble } from "./broker-health.ts";
 import { replicasOutOfSync, showControllerMetrics } from "./controller-metrics.ts";
@@ -64,7 +65,6 @@ import { adoptPendingFolders } from "./recovery/adopt-folders.ts";
 import { remoteStorageFrom } from "./remote-storage.ts";
 import { schemaValidatorFrom } from "./schema-validator.ts";
 import { type NodeSecurity, nodeSecurityFrom } from "./security.ts";
-import { addressRefused, diskRefused, StartRefused } from "./start-refused.ts";
 import { openNodeStorage } from "./storage.ts";
 import { warnOfUnfinishedRestore } from "./unfinished-restore.ts";
 

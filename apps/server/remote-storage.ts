@@ -4,7 +4,7 @@ import type { Disk } from "@blumfeld/core/base";
 import type { BrokerSettings } from "@blumfeld/core/model/settings";
 import type { RemoteStorage } from "@blumfeld/core/tiering";
 import { DirectoryStorage, S3Storage } from "@blumfeld/host/remote";
-import { StartRefused } from "./start-refused.ts";
+import { StartRefused } from "./base/start-refused.ts";
 
 /**
  * Creates the node's remote storage; null if remote.log.storage.system.enable is off. Throws StartRefused unless the settings name either a bucket or a

@@ -3,9 +3,9 @@
 import type { Clock, Logger, Meter, Timers } from "@blumfeld/core/base";
 import { type BrokerSettings, userInfoFrom, userInfoNextStep } from "@blumfeld/core/model/settings";
 import { tlsForClient } from "@blumfeld/host/security";
+import { StartRefused } from "./base/start-refused.ts";
 import type { RegistryAddress } from "./schema-validation/messages.ts";
 import { type RegistrySource, ThreadedValidator } from "./schema-validation/threaded-validator.ts";
-import { StartRefused } from "./start-refused.ts";
 
 export interface ValidationParts {
   readonly settings: BrokerSettings;

@@ -15,7 +15,7 @@ import type { MetadataImage } from "@blumfeld/core/controller";
 import type { BrokerSettings } from "@blumfeld/core/model/settings";
 import { parseSuperUsers } from "@blumfeld/core/security";
 import { type CertificateUser, CertificateWatch } from "@blumfeld/host/security";
-import { StartRefused } from "./start-refused.ts";
+import { StartRefused } from "./base/start-refused.ts";
 
 export interface NodeSecurity {
   /** Without authorizer.class.name everyone may do everything, as in Kafka. */

@@ -4,18 +4,16 @@ import type { Clock, Disk, DiskLock, Logger, Random } from "@blumfeld/core/base"
 import type { BrokerSettings } from "@blumfeld/core/model/settings";
 import type { MetadataRecordInit } from "@blumfeld/core/protocol";
 import { openStorage, type Storage, type StorageRefusal } from "@blumfeld/core/quorum";
-import { formatNode } from "./format.ts";
+import { lockDirectory, lockFileName } from "./base/directory-lock.ts";
+import { formatNode } from "./base/format.ts";
+import { StartRefused } from "./base/start-refused.ts";
 import { isNodeFolder } from "./node-folders.ts";
 import { refuseUnfinishedRecovery } from "./recovery/metadata-swap.ts";
-import { StartRefused } from "./start-refused.ts";
 
 export interface NodeStorage {
   readonly storage: Storage;
   release(): void;
 }
-
-/** Kafka's name for the lock file of a log directory. */
-const lockFileName = ".lock";
 
 /**
  * Locks and checks the node's data directories, and formats them if they are empty. Throws StartRefused if a directory is in use or is not a data directory of
@@ -56,19 +54,6 @@ export function openNodeStorage(
     release();
     throw error;
   }
-}
-
-export function lockDirectory(disk: Disk, path: string): DiskLock {
-  disk.makeDirectory(path);
-  const file = `${path}/${lockFileName}`;
-  const lock = disk.lock(file);
-  if (lock !== null) return lock;
-  const holder = disk.lockHolder?.(file) ?? null;
-  throw new StartRefused(
-    "directory-in-use",
-    `${path} is in use: another broker holds its ${lockFileName}${holder === null ? "" : ` (${holder})`}`,
-    "stop that broker, or choose another directory with --data",
-  );
 }
 
 /**

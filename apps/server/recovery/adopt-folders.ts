@@ -6,7 +6,7 @@ import { type Disk, type Logger, type Random, sleep, type Timers } from "@blumfe
 import { leaderNone, type PartitionFields } from "@blumfeld/core/controller";
 import { checkpointBytesMax } from "@blumfeld/core/log";
 import { ApiKey, ErrorCode, errorOf } from "@blumfeld/core/protocol";
-import { StartRefused } from "../start-refused.ts";
+import { StartRefused } from "../base/start-refused.ts";
 import type { PlannedTopic } from "./adoption-plan.ts";
 import { FolderMoves } from "./folder-moves.ts";
 import { type FoundFolder, pathOf, topicIdIn } from "./partition-folders.ts";

@@ -4,7 +4,7 @@ import type { Disk, Random } from "@blumfeld/core/base";
 import { parsePartitionFolder, suffixedFolderName } from "@blumfeld/core/log";
 import { clusterMetadataTopic, partitionIndexOf } from "@blumfeld/core/model";
 import { metadataLogFolder } from "@blumfeld/core/quorum";
-import { StartRefused } from "../start-refused.ts";
+import { StartRefused } from "../base/start-refused.ts";
 
 const markOf = (directory: string): string => `${directory}/recovery-unfinished`;
 

@@ -7,8 +7,8 @@ import {
   metaPropertiesName,
   parseMetaProperties,
 } from "@blumfeld/core/quorum";
-import { StartRefused } from "../start-refused.ts";
-import { lockDirectory } from "../storage.ts";
+import { lockDirectory } from "../base/directory-lock.ts";
+import { StartRefused } from "../base/start-refused.ts";
 
 /** Returns the id of the directories' cluster, which must be `expectedId` if that is given. Adds to `locks`. */
 export function claimDirectories(

@@ -122,7 +122,7 @@ test("the plan names the losses and the next steps, and writes nothing", () => {
   });
   expect(report.losses.join("\n")).toMatch(/^Whatever .*T00:00:01.*\nAll records of 1 .*\nThe last records of 1 .*$/);
   expect(report.nextSteps.join("\n")).toMatch(
-    /^Stop nodes 2, 3.*\nStart node 1\. The.*\nOn nodes 2, 3.*-id ID`.*\nRestart.*\nWait.*$/,
+    /^Stop nodes 2, 3.*\nStart node 1\. The.*\nOn nodes 2, 3.*-id ID`.*\nIf one.*\nRestart.*\nWait.*$/,
   );
 });
 
@@ -202,7 +202,8 @@ test("metadata counts up to its damage, and the topics behind it are adopted", (
 });
 
 test("without metadata, a node needs partitions", () => {
-  const [empty, full] = [nodeWith({}), nodeWith({ "__consumer_offsets-3": topicId })];
+  const empty = nodeWith({});
+  const full = nodeWith({ "__consumer_offsets-3": topicId });
   for (const { disk } of [empty, full]) disk.removeFile(`${live}/${segment}`);
   expect(empty.recover).toThrow("neither readable metadata nor partitions");
   expect(full.recover().losses[0]).toContain("no metadata can be read");

@@ -40,7 +40,8 @@ export function lossesOf(
   rows: readonly PartitionReport[],
 ): string[] {
   const unset = adoptions.filter(({ areConfigsKnown, outcome }) => outcome !== "left" && !areConfigsKnown);
-  const [lost, behind] = [countOf(rows, "lost"), countOf(rows, "leads-behind")];
+  const lost = countOf(rows, "lost");
+  const behind = countOf(rows, "leads-behind");
   const later =
     stored.writtenMs === null
       ? "All settings, ACLs and users that were added since the cluster was formatted, because no metadata can be read."
@@ -107,6 +108,8 @@ function rebuildSteps({
       `On ${nodesText(survivors)}, run \`blum cluster recover --config FILE --join --yes\`, and start the node.`,
     empty.length > 0 &&
       `On ${nodesText(empty)}, format empty directories with \`${format}\`, and start the node. Writes with acks=all need min.insync.replicas brokers.`,
+    empty.length > 0 &&
+      "If one of those nodes has data, do not empty it: run `blum cluster recover --config FILE --join` there.",
     isDynamic &&
       voters.length > 0 &&
       `Add ${nodesText(voters)} to the quorum, each with its own settings: ${addController}`,

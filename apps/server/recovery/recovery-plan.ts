@@ -4,8 +4,8 @@ import { bootstrapRecords, MetadataDelta, type MetadataImage, readBootstrap } fr
 import { producerIdMinSetting } from "@blumfeld/core/model";
 import { type BrokerSettings, formatHostAndPort } from "@blumfeld/core/model/settings";
 import type { MetadataRecord } from "@blumfeld/core/protocol";
-import { otherBootstrapServers } from "../format-options.ts";
-import { StartRefused } from "../start-refused.ts";
+import { otherBootstrapServers } from "../base/format-options.ts";
+import { StartRefused } from "../base/start-refused.ts";
 import { type PlannedTopic, planAdoptions } from "./adoption-plan.ts";
 import { leaps } from "./leaps.ts";
 import { keptMetadataFolders, metadataFolderIn, refuseUnfinishedRecovery } from "./metadata-swap.ts";
