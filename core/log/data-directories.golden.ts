@@ -18,7 +18,7 @@ import {
   type TopicPartition,
   topicPartitionKey,
 } from "../model/index.ts";
-import { LogManager, logConfigDefaults, type PartitionLog, parsePartitionFolder } from "./index.ts";
+import { checkSegment, LogManager, logConfigDefaults, type PartitionLog, parsePartitionFolder } from "./index.ts";
 
 interface ExpectedBatch {
   baseOffset: string;
@@ -102,6 +102,12 @@ describe.skipIf(missingDataDirs).each(dataDirs)("Kafka's %s", (name) => {
       log.setHighWatermark(log.logEndOffset);
       expect([name, log.lastStableOffset]).toEqual([name, Number(seen.lastStableOffset)]);
     }
+  });
+
+  test("a check finds nothing wrong", async () => {
+    for (const log of manager.logs())
+      for (const offset of log.segmentBaseOffsets)
+        expect([(await checkSegment(log, offset)).rebuiltFiles, log.damage]).toEqual([[], []]);
   });
 
   test("reading every offset finds the batch that holds it", () => {

@@ -94,12 +94,13 @@ export class LogDirectory {
     return validInventory(found, this.hadCleanShutdown ? this.previousBrokerEpoch : null);
   }
 
-  /** A checkpoint that differs from its sealed copy in more than a bit was written by another release, or just before a crash. */
+  /** A whole checkpoint that differs from its sealed copy in more than a bit was written by another release, or just before a crash. */
   private checkpointBytes(path: string): Buffer {
     const bytes = readIfThere(this.disk, path);
     const text = this.wasForeign ? null : readSealed<string>(this.disk, path + fileSuffix.sealed);
     const copy = Buffer.from(text ?? "", "latin1");
-    if (!differsInOneBit(bytes, copy)) return bytes;
+    const isCut = bytes.length < copy.length && bytes.equals(copy.subarray(0, bytes.length));
+    if (!isCut && !differsInOneBit(bytes, copy)) return bytes;
     this.logger.warn({ path }, "the checkpoint differs from its copy, which has a checksum and is used instead");
     return copy;
   }
@@ -107,7 +108,8 @@ export class LogDirectory {
   readCheckpoint(name: string): Map<TopicPartitionKey, Offset> {
     const offsets = new Map<TopicPartitionKey, Offset>();
     const path = this.file(name);
-    if (this.disk.status(path) === null) return offsets;
+    const isRestorable = name === directoryFile.logStartOffsets && this.disk.status(path + fileSuffix.sealed) !== null;
+    if (this.disk.status(path) === null && !isRestorable) return offsets;
     try {
       for (const { topicPartition, offset } of decodeOffsetCheckpoint(this.checkpointBytes(path))) {
         offsets.set(topicPartitionKey(topicPartition.topic, topicPartition.partition), offset);

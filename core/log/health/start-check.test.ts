@@ -132,3 +132,19 @@ test.each([0, 8])("a crash while retention deletes the segment at %i is no damag
   await replica.restart("crash", () => replica.disk.rename(fileOf(base), fileOf(base, ".log.deleted")));
   expect(replica.ranges).toEqual([]);
 });
+
+test("deleted records stay deleted if the checkpoint is lost in a crash", async () => {
+  const replica = await TestReplica.filled();
+  replica.log.deleteRecordsBefore(2 as Offset);
+  await replica.restart("crash", () => replica.disk.removeFile("/one/log-start-offset-checkpoint"));
+  expect(replica.log.logStartOffset).toBe(2);
+});
+
+test("a transaction whose marker was lost with its index stays unstable", async () => {
+  const replica = (await new TestReplica().start()).transact("dcd|a|dc");
+  await replica.restart("crash", () => {
+    losses["no files at all"](replica, 3);
+    replica.disk.removeFile(fileOf(3, ".txnindex"));
+  });
+  expect([replica.ranges, replica.log.lastStableOffset]).toEqual([[[3, 4]], 2]);
+});

@@ -27,7 +27,7 @@ export class StartCheck {
   endOffset: Offset | null = null;
   /** Segments that probably have holes. */
   readonly suspects = new Set<Segment>();
-  /** Segments whose transaction index is not the one that the stop had left. */
+  /** Segments whose transaction index is wrong, or may be lost. */
   readonly misindexed: Segment[] = [];
   private readonly state: LogState;
   private readonly names: ReadonlySet<string>;
@@ -111,7 +111,8 @@ export class StartCheck {
       recoveryPoint: endOffset,
       logStartOffset,
       highWatermark,
-      cleanedOffset: cleanedOffset ?? undefined,
+      // Operators delete the cleaner's checkpoint to have everything compacted again.
+      cleanedOffset: this.options.cleanedOffset === undefined ? undefined : (cleanedOffset ?? undefined),
     };
     if (topicId !== null && state.topicId !== topicId) {
       writePlainFile(
@@ -197,6 +198,7 @@ export class StartCheck {
       hasAborted: has(fileSuffix.transactionIndex),
     });
     void segment.log;
+    if (this.endOffset === null && !has(fileSuffix.offsetIndex)) this.misindexed.push(segment);
     state.segments = segments.toSpliced(next === undefined ? segments.length : segments.indexOf(next), 0, segment);
     return segment;
   }

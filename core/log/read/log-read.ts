@@ -52,7 +52,7 @@ export function readLog(
 }
 
 /** Has the segment checked if a read has met damage that is not known yet. A removed file is damage, not a failed device. */
-function readFailure(state: LogState, segment: Segment, offset: number, error: unknown): unknown {
+export function readFailure(state: LogState, segment: Segment, offset: number, error: unknown): unknown {
   const isRemoved = error instanceof DiskError && error.code === "ENOENT";
   const failure = isRemoved ? new DamagedSegment(error.path, 0, offset) : error;
   if (failure instanceof DamagedSegment && segment.holeAt(offset) === undefined) state.damage.suspect(segment);

@@ -22,7 +22,9 @@ import {
 import { decompressedBytesMax } from "../append/append-validation.ts";
 import type { TimestampedOffset } from "../base/outcomes.ts";
 import type { LogState } from "../log-state.ts";
+import { DamagedSegment } from "../segment/damaged-segment.ts";
 import type { Segment } from "../segment/segment.ts";
+import { readFailure } from "./log-read.ts";
 
 type Need =
   | { readonly kind: "read"; readonly file: DiskFile; readonly target: Buffer; readonly position: number }
@@ -81,7 +83,8 @@ export function* searchTimestamp(state: LogState, timestamp: number): Search<Tim
   for (const segment of [...state.segments]) {
     if (!segment.isOnDisk || segment.largestTimestamp < timestamp) continue;
     const from = Math.max(segment.indexes.offsetForTime(timestamp), logStartOffset);
-    const found = yield* searchRecords(
+    const found = yield* searchSegment(
+      state,
       segment,
       from,
       (maxTimestamp) => maxTimestamp >= timestamp,
@@ -101,12 +104,25 @@ export function* searchMaxTimestamp(state: LogState): Search<TimestampedOffset |
   }
   if (latest === null || latest.maxTimestamp < 0) return null;
   const { maxTimestamp, maxTimestampOffset } = latest;
-  return yield* searchRecords(
+  return yield* searchSegment(
+    state,
     latest,
     maxTimestampOffset,
     (batchTimestamp) => batchTimestamp === maxTimestamp,
     (cursor) => cursor.timestamp === maxTimestamp,
   );
+}
+
+/** Like `searchRecords`, and has the segment checked if it is damaged. */
+function* searchSegment(
+  state: LogState,
+  ...search: Parameters<typeof searchRecords>
+): Search<TimestampedOffset | null> {
+  try {
+    return yield* searchRecords(...search);
+  } catch (error) {
+    throw error instanceof DamagedSegment ? readFailure(state, search[0], error.offset, error) : error;
+  }
 }
 
 function* searchRecords(
