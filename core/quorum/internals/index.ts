@@ -7,6 +7,7 @@ export { VoterProgress } from "../base/voter-progress.ts";
 export { VoterHistory } from "../base/voter-set.ts";
 export { CommitFeed } from "../commit-feed.ts";
 export { EpochAllowance } from "../epoch-allowance.ts";
+export { MetadataHealer } from "../healing/metadata-healer.ts";
 export { HistoryGuard } from "../history/history-guard.ts";
 export { LogFetcher } from "../log-fetcher.ts";
 export { LogSyncer } from "../log-syncer.ts";

@@ -2,11 +2,9 @@
 import { Repairs } from "@blumfeld/broker/healing/repairs.ts";
 import { Scrubber } from "@blumfeld/broker/healing/scrubber.ts";
 import { type LogSlice, PartitionLog } from "@blumfeld/core/log";
-import { StartCheck } from "@blumfeld/core/log/health/start-check.ts";
-import type { LogState } from "@blumfeld/core/log/log-state.ts";
+import { StartCheck } from "@blumfeld/core/log/internals";
 import { crc32c, wholeSizeAt } from "@blumfeld/core/model";
-import { MetadataHealer } from "@blumfeld/core/quorum/healing/metadata-healer.ts";
-import { Lineage } from "@blumfeld/core/quorum/internals";
+import { Lineage, MetadataHealer } from "@blumfeld/core/quorum/internals";
 import { uncheckedBytes } from "../../../support/replicas/stored-files.ts";
 import { damageScenario } from "../damage/damage-sim.ts";
 import type { EpisodeName } from "../damage/episodes.ts";
@@ -87,7 +85,7 @@ export const damageBugs: readonly ClusterBug[] = [
         "read",
         (original) =>
           function (...args) {
-            (this.forCleaner as LogState).isGapless = true;
+            (this.forCleaner as PartitionLog["forCleaner"]).isGapless = true;
             return original.apply(this, args);
           },
       ),
