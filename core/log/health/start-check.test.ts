@@ -148,3 +148,13 @@ test("a transaction whose marker was lost with its index stays unstable", async 
   });
   expect([replica.ranges, replica.log.lastStableOffset]).toEqual([[[3, 4]], 2]);
 });
+
+test("a torn end shows that the unsynced damage before it comes from a power failure too", async () => {
+  const replica = await TestReplica.filled();
+  await replica.restart("crash", () => {
+    replica.disk.removeFile("/one/recovery-point-offset-checkpoint");
+    replica.flip(fileOf(16), 70);
+    replica.disk.open(fileOf(16), "append").truncate(4 * pairBytes - 1);
+  });
+  expect([replica.log.logEndOffset, replica.ranges]).toEqual([16, []]);
+});

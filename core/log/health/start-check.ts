@@ -14,9 +14,9 @@ import { surveySegment } from "../segment/segment-survey.ts";
 import { EpochCheck } from "./epoch-check.ts";
 import { abortedChecksum, exceedsInventory, type LogInventory, shortSegments } from "./log-inventory.ts";
 
-const sectorBytes = 512;
+const pieceBytes = 64 * 1024;
 /** Batch headers have shorter runs of zeros. */
-const zeroTailBytes = 16;
+const zeroRun = Buffer.alloc(20);
 
 export class StartCheck {
   /** The options of the load, corrected by the inventory. */
@@ -82,9 +82,14 @@ export class StartCheck {
         position: sizeBytes,
         endPosition: sizeBytes,
       });
-    const torn = holes.findIndex(
+    const doubtful = holes.filter(
       (hole) => !Number.isFinite(hole.endOffset) || (isUnsure && !this.isDamage(segment, hole)),
     );
+    // One trace of a power failure explains all holes in what was not synced.
+    const isDecay = doubtful.every((hole) => isDecayed(segment, hole));
+    const isCommitted = (hole: Hole): boolean =>
+      hole.startOffset < hole.endOffset && hole.endOffset <= this.options.highWatermark;
+    const torn = holes.findIndex((hole) => doubtful.includes(hole) && !(isDecay && isCommitted(hole)));
     segment.holes = torn < 0 ? holes : holes.slice(0, torn);
   }
 
@@ -92,8 +97,7 @@ export class StartCheck {
     const { endOffset, startOffset } = hole;
     if (this.recalled.some((range) => range.startOffset < endOffset && range.endOffset >= endOffset)) return true;
     if (startOffset === endOffset) return false;
-    if (this.shortened.has(segment)) return true;
-    return endOffset <= this.syncedOffset || (endOffset <= this.options.highWatermark && isDecayed(segment, hole));
+    return this.shortened.has(segment) || endOffset <= this.syncedOffset;
   }
 
   private isSameTopic({ topicId }: LogInventory): boolean {
@@ -206,16 +210,16 @@ export class StartCheck {
 
 /**
  * Whether the hole's bytes were written and have changed since. Committed records need not have been synced, and a power
- * failure leaves a file too short, or sectors that end in zeros.
+ * failure leaves a file too short, or runs of zeros.
  */
 function isDecayed({ log, writtenBytes }: Segment, { endPosition, position }: Hole): boolean {
   const bytes = Buffer.alloc(batchHeaderBytes);
   log.read(bytes, position);
   if (endPosition === writtenBytes && position + storedSizeAt(bytes, 0) !== endPosition) return false;
-  const tail = bytes.subarray(0, zeroTailBytes);
-  for (let start = position - (position % sectorBytes); start < endPosition; start += sectorBytes) {
-    log.read(tail, Math.max(Math.min(start + sectorBytes, endPosition) - tail.length, position));
-    if (!tail.some(Boolean)) return false;
+  const piece = Buffer.alloc(pieceBytes + zeroRun.length);
+  for (let start = position; start < endPosition; start += pieceBytes) {
+    const count = log.read(piece.subarray(0, endPosition - start), start);
+    if (piece.subarray(0, count).includes(zeroRun)) return false;
   }
   return true;
 }
