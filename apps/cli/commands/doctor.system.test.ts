@@ -29,6 +29,7 @@ test("a healthy broker has no problem, and its open files are looked at", async 
     "quorum",
     "clock",
     "disks",
+    "damage",
     "replicas",
     "transactions",
     "features",
