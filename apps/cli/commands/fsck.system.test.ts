@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, readFileSync, renameSync, rmSync, statSync, wr
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { seededRandom } from "@blumfeld/core/base";
-import { LogManager, logConfigDefaults } from "@blumfeld/core/log";
+import { encodeSealed, LogManager, logConfigDefaults } from "@blumfeld/core/log";
 import { partitionIndexOf } from "@blumfeld/core/model";
 import { FileDisk } from "@blumfeld/host/disk";
 import { dataDirs, goldenPath, missingDataDirs } from "@blumfeld/testing/golden";
@@ -88,6 +88,36 @@ test("an empty checkpoint, as Apache Kafka leaves it, is sound", async () => {
   const data = await makeDirectory();
   writeFileSync(join(data, "cleaner-offset-checkpoint"), "");
   expect((await fsck(data)).findings).toEqual([]);
+});
+
+test("a segment that the clean stop had left is missed, unless another broker has run since", async () => {
+  const data = await makeDirectory();
+  rmSync(join(data, "orders-0", "00000000000000000030.log"));
+  expect(await fsck(data)).toMatchObject({ code: 1, findings: [{ lost: "the records of offsets 30 to 59" }] });
+  expect((await blum("fsck", data)).out).toContain("blum cluster scrub");
+  writeFileSync(join(data, ".kafka_cleanshutdown"), '{"version":0,"brokerEpoch":4}');
+  expect((await fsck(data)).findings).toEqual([]);
+  change(join(data, "log-inventory"), 20, 0);
+  expect((await fsck(data)).findings).toMatchObject([{ severity: "mendable" }]);
+});
+
+test("offsets that the broker knew to be missing are damage, and their file is no leftover", async () => {
+  const data = await makeDirectory();
+  const ranges = [{ startOffset: 57, endOffset: 60, cause: "missing" }];
+  writeFileSync(join(data, "orders-0", "00000000000000000000.damage.deleted"), encodeSealed({ ranges }));
+  expect((await fsck(data)).findings).toMatchObject([{ severity: "damage", lost: "the records of offsets 57 to 59" }]);
+});
+
+test("a checkpoint that a repair lowers loses its sealed copy", async () => {
+  const checkpoint = join(await makeDirectory(), "cleaner-offset-checkpoint");
+  const text = "0\n1\norders 0 91\n";
+  writeFileSync(checkpoint, text);
+  writeFileSync(`${checkpoint}.sealed`, encodeSealed(text));
+  await fsck(join(folder, "data"), "--repair");
+  expect([readFileSync(checkpoint, "utf8"), existsSync(`${checkpoint}.sealed`)]).toEqual([
+    "0\n1\norders 0 90\n",
+    false,
+  ]);
 });
 
 function change(path: string, position: number, value: number): void {

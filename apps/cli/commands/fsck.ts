@@ -195,6 +195,12 @@ function findingTable(path: string, findings: readonly Finding[]): string {
   );
 }
 
+const damageAdvice = (path: string): string =>
+  `Start the node and run \`blum cluster scrub\`: it repairs from other replicas, and keeps the records behind the damage.
+If damaged metadata keeps the node from starting: blum cluster recover --config FILE
+To truncate each log at its damage instead: blum fsck ${path} --repair --copy-to NEW
+`;
+
 function verdict(before: DirectoryCheck, after: DirectoryCheck, repaired: readonly RepairedPartition[] | null): string {
   const damage = countOf(before, "damage");
   const repairable = countOf(before, "mendable");
@@ -213,11 +219,11 @@ function verdict(before: DirectoryCheck, after: DirectoryCheck, repaired: readon
     const next =
       left === 0
         ? `${after.path} has no damage now. ${damage === 0 ? "Nothing was lost." : "The lost records are listed above: restore them from a replica or a backup before the offsets are written again."}`
-        : `${left} damaged locations remain in ${after.path}: restore those files from a replica or a backup.`;
+        : `${left} damaged locations remain in ${after.path}: start the node and run \`blum cluster scrub\`, or restore those files from a backup.`;
     return `${table}${next}\n`;
   }
   if (damage > 0)
-    return `${colors.red(`${damage} damaged locations`)}, ${repairable} that a start repairs.${rest}\nLook for the lost records in a replica or a backup. To continue without them: blum fsck ${before.path} --repair --copy-to NEW\n`;
+    return `${colors.red(`${damage} damaged locations`)}, ${repairable} that a start repairs.${rest}\n${damageAdvice(before.path)}`;
   if (repairable > 0)
     return `Nothing is lost: ${repairable} problem${repairable === 1 ? "" : "s"} that the next start repairs.${rest}\n`;
   return `${colors.green("sound")}.${rest}\n`;

@@ -8,7 +8,13 @@ import {
   MalformedCheckpoint,
   parsePartitionFolder,
 } from "@blumfeld/core/log";
-import { checkPartition, type Finding, Findings, type PartitionCheck } from "@blumfeld/core/log/inspect";
+import {
+  checkInventory,
+  checkPartition,
+  type Finding,
+  Findings,
+  type PartitionCheck,
+} from "@blumfeld/core/log/inspect";
 import { clusterMetadataTopic, topicPartitionKey } from "@blumfeld/core/model";
 import {
   commitMarkName,
@@ -85,6 +91,7 @@ export function checkDirectory(
     partitions.push({ ...checked, name, folder, findings: own.list });
   }
   onProgress({ loaded: folders.length, total: folders.length });
+  if (hadCleanShutdown) checkInventory(disk, path, found);
   checkCheckpoints(disk, path, names, partitions, found);
   const findings = [...found.list, ...partitions.flatMap((partition) => partition.findings)];
   const elsewhere = names.has(directoryFile.logStartOffsets) ? elsewhereOf(disk, path, partitions) : [];

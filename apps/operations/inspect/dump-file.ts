@@ -35,7 +35,7 @@ const recordsBytesMax = 1 << 30;
 
 /** Whether dumpFile can read a file with this name. */
 export function isDumpable(name: string): boolean {
-  return /(\.log|\.index|\.timeindex|\.txnindex|\.snapshot|\.checkpoint)(\.(deleted|cleaned|swap|part))?$|-checkpoint$|^(partition\.metadata|meta\.properties|quorum-state|bootstrap\.checkpoint|\.kafka_cleanshutdown)$/.test(
+  return /(\.log|\.index|\.timeindex|\.txnindex|\.snapshot|\.checkpoint)(\.(deleted|cleaned|swap|part))?$|-checkpoint(\.sealed)?$|\.damage\.deleted$|^(partition\.metadata|meta\.properties|quorum-state|quorum-committed|log-inventory|bootstrap\.checkpoint|\.kafka_cleanshutdown)$/.test(
     name,
   );
 }

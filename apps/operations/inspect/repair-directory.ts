@@ -6,6 +6,7 @@ import {
   decodeOffsetCheckpoint,
   directoryFile,
   encodeOffsetCheckpoint,
+  fileSuffix,
   type LoadOptions,
   loadLog,
   logConfigDefaults,
@@ -72,8 +73,10 @@ function mendCheckpoints(disk: Disk, directory: string, ends: ReadonlyMap<string
         const end = ends.get(topicPartitionKey(entry.topicPartition.topic, entry.topicPartition.partition));
         return end === undefined || entry.offset <= end ? entry : { ...entry, offset: end as typeof entry.offset };
       });
-      if (mended.some((entry, index) => entry !== entries[index]))
-        disk.writeFileAtomic(path, encodeOffsetCheckpoint(mended));
+      if (mended.every((entry, index) => entry === entries[index])) continue;
+      // A start would take a change of one bit for damage, and use the sealed copy.
+      if (disk.status(path + fileSuffix.sealed) !== null) disk.removeFile(path + fileSuffix.sealed);
+      disk.writeFileAtomic(path, encodeOffsetCheckpoint(mended));
     } catch (error) {
       if (!(error instanceof MalformedCheckpoint)) throw error;
       disk.removeFile(path);

@@ -8,9 +8,10 @@ import {
   type LeaderEpochEntry,
   MalformedCheckpoint,
 } from "../files/checkpoint-files.ts";
-import { fileNameOffset, fileSuffix, offsetFileName, partitionFile } from "../files/file-names.ts";
+import { damageFileName, fileNameOffset, fileSuffix, offsetFileName, partitionFile } from "../files/file-names.ts";
 import { decodeSnapshot, producerSnapshotBytesMax } from "../producers/producer-snapshot.ts";
 import { checkOffsetIndex, checkTimeIndex, checkTransactionIndex } from "./check-indexes.ts";
+import { checkKnownDamage } from "./check-recorded.ts";
 import type { Findings } from "./finding.ts";
 import { type ScannedBatch, type SegmentScan, scanSegment } from "./segment-scan.ts";
 
@@ -60,6 +61,7 @@ class PartitionChecker {
 
   run(): PartitionCheck {
     this.checkLeftovers();
+    checkKnownDamage(this.disk, this.folder, this.found);
     this.checkTopicId();
     this.epochs = this.readEpochs();
     const bases = [...this.names]
@@ -263,11 +265,11 @@ class PartitionChecker {
       const suffix = [fileSuffix.deleted, fileSuffix.cleaned, fileSuffix.swap, ".tmp"].find((one) =>
         name.endsWith(one),
       );
-      if (suffix === undefined) continue;
+      if (suffix === undefined || name === damageFileName) continue;
       const what: Record<string, string> = {
         [fileSuffix.deleted]: "the folder waits for its deletion",
-        [fileSuffix.cleaned]: "an unfinished compaction, which the next start removes",
-        [fileSuffix.swap]: "a finished compaction, which the next start puts in place",
+        [fileSuffix.cleaned]: "an unfinished compaction or repair, which the next start removes",
+        [fileSuffix.swap]: "a finished compaction or repair, which the next start puts in place",
         ".tmp": "an unfinished checkpoint, which the next start removes",
       };
       this.found.add("note", `${this.folder}/${name}`, null, what[suffix]!);
