@@ -190,3 +190,34 @@ tests:
         eval_time: 10m
         exp_samples:
           - { labels: '{job="27 days", alertname="BlumfeldCertificateExpiring"}', value: 1 }
+
+  - name: damage alerts if it lasts, and repairs alert also right after a start
+    interval: 1m
+    input_series:
+      - { series: 'blumfeld_replicas_damaged{instance="1"}', values: 0x10 1x5 }
+      - { series: 'blumfeld_replicas_damaged{instance="2"}', values: 1x15 }
+      - { series: 'blumfeld_replica_lost_offsets{instance="2"}', values: 50x15 }
+      - { series: 'blumfeld_replica_repairs_total{instance="2"}', values: 0x15 }
+      - { series: 'blumfeld_replica_repairs_total{instance="3"}', values: 1x15 }
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - { labels: '{alertname="BlumfeldReplicaDamaged", instance="2"}', value: 1 }
+          - { labels: '{alertname="BlumfeldRecordsLost", instance="2"}', value: 1 }
+          - { labels: '{alertname="BlumfeldReplicaRepaired", instance="3"}', value: 1 }
+
+  - name: a scrubber that has never finished is overdue only two weeks after the start
+    interval: 1m
+    input_series:
+      - { series: 'blumfeld_scrub_last_pass_timestamp_seconds{instance="new"}', values: 0x70 }
+      - { series: 'process_start_time_seconds{instance="new"}', values: 1x70 }
+      - { series: 'blumfeld_scrub_last_pass_timestamp_seconds{instance="old"}', values: 0x70 }
+      - { series: 'process_start_time_seconds{instance="old"}', values: -1300000x70 }
+      - { series: 'blumfeld_scrub_last_pass_timestamp_seconds{instance="sound"}', values: 1x70 }
+      - { series: 'process_start_time_seconds{instance="sound"}', values: -1300000x70 }
+      - { series: 'process_start_time_seconds{instance="service"}', values: -1300000x70 }
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 65m
+        exp_samples: [{ labels: '{alertname="BlumfeldScrubOverdue", instance="old"}', value: 1 }]

@@ -114,6 +114,40 @@ groups:
         annotations:
           summary: "The log directory {{ $labels.logDirectory }} of {{ $labels.instance }} has failed"
           description: "Repair or replace the disk, and restart the broker."
+      - alert: BlumfeldRecordsLost
+        expr: blumfeld_replica_lost_offsets > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "The broker{{ with $labels.broker }} {{ . }}{{ end }} on {{ $labels.instance }} has {{ $value }} damaged offsets of which no sound copy exists"
+          description: "Readers stop there. `blum cluster scrub --status` names the offsets, and shows how to give them up."
+      - alert: BlumfeldReplicaDamaged
+        expr: blumfeld_replicas_damaged > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The broker{{ with $labels.broker }} {{ . }}{{ end }} on {{ $labels.instance }} has {{ $value }} damaged replicas that it could not repair yet"
+          description: "`blum cluster scrub --status` says what the repairs wait for."
+      - alert: BlumfeldReplicaRepaired
+        # A repair at a start can precede the first sample.
+        expr: >-
+          increase(blumfeld_replica_repairs_total[1h]) > 0
+          or (blumfeld_replica_repairs_total > 0 unless blumfeld_replica_repairs_total offset 1h)
+        labels: { severity: warning }
+        annotations:
+          summary: "The broker{{ with $labels.broker }} {{ . }}{{ end }} on {{ $labels.instance }} has repaired a damaged replica"
+          description: "Check its disk, and replace it if the damage recurs. `blum cluster scrub` checks all replicas now."
+      - alert: BlumfeldScrubOverdue
+        # Until the first pass has ended, the time counts from the broker's start.
+        expr: >-
+          time() - (
+            blumfeld_scrub_last_pass_timestamp_seconds > 0
+            or (process_start_time_seconds and blumfeld_scrub_last_pass_timestamp_seconds)
+          ) > 14 * 86400
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "The broker{{ with $labels.broker }} {{ . }}{{ end }} on {{ $labels.instance }} has not checked all its replicas for {{ $value | humanizeDuration }}"
+          description: "Run `blum cluster scrub`, and raise blumfeld.log.scrub.bytes.per.second."
       - alert: BlumfeldDiskAlmostFull
         expr: blumfeld_log_volume_free_bytes / blumfeld_log_volume_bytes < 0.15
         for: 5m

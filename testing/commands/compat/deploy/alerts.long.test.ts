@@ -5,6 +5,7 @@ import { once } from "node:events";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
+import { encodeSealed } from "@blumfeld/core/log";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { certificateEndingAt } from "../../../support/expiring-certificates.ts";
 import { projectDir } from "../runner/cache.ts";
@@ -189,6 +190,39 @@ test("a listener whose certificate expires in a week", async () => {
   const target = { targets: ["expiring:9400"], labels: { blumfeld_service: "broker" } };
   writeFileSync(join(targets, "machine.json"), JSON.stringify([target]));
   await fires("CertificateExpiring", 'subject="CN=Blumfeld broker"');
+  writeFileSync(join(targets, "machine.json"), "[]");
+  expect(await machine.stop(), machine.log()).toBe(0);
+  await until(async () => expect(await query('ALERTS{job="machine"}')).toEqual([]));
+});
+
+test("a disk that returns wrong bytes, with and without a second replica", async () => {
+  const data = join(containers["kafka-1"]!.spec.volumes!["/var/lib/blumfeld"]!, "data");
+  for (const [topic, replicas] of Object.entries({ mirrored: "1:2", lonely: "1" })) {
+    await shell(`kafka-topics --bootstrap-server kafka-1:19092 --create --topic ${topic} --replica-assignment ${replicas}
+      for word in first second; do echo $word | blum produce ${topic}; done`);
+    const path = join(data, `${topic}-0`, "00000000000000000000.log");
+    const bytes = readFileSync(path);
+    bytes.write("F", bytes.indexOf("first"));
+    writeFileSync(path, bytes, { flag: "r+" });
+  }
+  await shell("! blum cluster scrub mirrored lonely");
+  for (const name of ["ReplicaRepaired", "ReplicaDamaged", "RecordsLost"]) await fires(name, 'instance="kafka-1:9400"');
+  await shell("blum topic delete mirrored; blum topic delete lonely");
+});
+
+test("a broker whose scrubber has been off for a month", async () => {
+  const volume = volumeWith();
+  const flags = ["--no-console", "--data=/mnt/data", "--set=blumfeld.log.scrub.bytes.per.second=0"];
+  const command = ["start", ...flags, "--metrics=unscrubbed:9400"];
+  const machine = new Container({ name: "unscrubbed", command, volumes: { "/mnt": volume } });
+  await machine.healthy(["curl", "-sSf", "unscrubbed:9400/health"]);
+  await machine.stop();
+  const saved = { cursor: null, lastPassMs: Date.now() - 30 * 86_400_000, ended: [] };
+  writeFileSync(join(volume, "data/scrub-checkpoint"), encodeSealed(saved));
+  machine.start();
+  const target = { targets: ["unscrubbed:9400"], labels: { blumfeld_service: "broker" } };
+  writeFileSync(join(targets, "machine.json"), JSON.stringify([target]));
+  await fires("ScrubOverdue");
   writeFileSync(join(targets, "machine.json"), "[]");
   expect(await machine.stop(), machine.log()).toBe(0);
   await until(async () => expect(await query('ALERTS{job="machine"}')).toEqual([]));
