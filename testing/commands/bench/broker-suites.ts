@@ -21,6 +21,7 @@ import type { Measure } from "./measure.ts";
 import type { Options } from "./options.ts";
 import { productionMeasure } from "./production-measure.ts";
 import { brokerRows, comparedRows, ownRows } from "./rounds.ts";
+import { measureScrub, scrubFigures } from "./scrub-measures.ts";
 import { startSecureSubject } from "./secure-subject.ts";
 import { entryFigures, logInMeasure, measureEntries, measureScrape, scrapeFigures } from "./security-measures.ts";
 import { measureStart, startFigures } from "./start-measures.ts";
@@ -167,6 +168,7 @@ export function brokerSuites(options: Options): Suite[] {
     logSuite(options),
     clusterSuite(options),
     balanceSuite(options),
+    ownSuite("scrub", scrubFigures, 1, () => measureScrub(command)),
     ownSuite("cores", coresFigures, rounds, () => measureCores(isQuick ? 3 : 20)),
     ownSuite("controller", controllerFigures, rounds, () => measureController(isQuick ? 50_000 : 1_000_000)),
     ownSuite("idle-partitions", idleFigures, rounds, () =>

@@ -15,6 +15,7 @@ export const usage = `npm run check -- bench [MEASURE…] [options]
                     clients: this project's client beside kafkajs, @platformatic/kafka, node-rdkafka, librdkafka (Python) and Java's tools; one by name too:
                     clients-blumfeld, clients-kafkajs …; with --against kafka the broker is Apache Kafka,
                     security: TLS, log-ins, access control entries, a scrape of the metrics,
+                    scrub (the scrubber's CPU share, in one round of a minute),
                     controller (a million partitions in simulation), idle-partitions (20,000 on each of three nodes),
                     registry: Avro and Protobuf beside other libraries, the service beside a bare HTTP server, 100,000 schemas,
                     and producers whose records the broker checks by their schemas; the last alone: validation,
