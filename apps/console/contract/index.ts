@@ -4,6 +4,7 @@ export type * from "./cluster.ts";
 export type * from "./common.ts";
 export type * from "./connector-form.ts";
 export type * from "./connectors.ts";
+export type * from "./damage.ts";
 export type * from "./groups.ts";
 export type * from "./ksql.ts";
 export * from "./mark.ts";

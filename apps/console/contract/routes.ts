@@ -16,6 +16,7 @@ import type {
 import type { List } from "./common.ts";
 import type { ConnectorDraft, ConnectorForm, ConnectorTry, PluginRow } from "./connector-form.ts";
 import type { ConnectorPage, ConnectorRow } from "./connectors.ts";
+import type { DamagePage } from "./damage.ts";
 import type { GroupPage, GroupRow } from "./groups.ts";
 import type { KsqlQueryList, KsqlQueryPage } from "./ksql.ts";
 import type { Changes, Checks, DiagnosisRoute, Overview, Picture } from "./overview.ts";
@@ -118,6 +119,7 @@ export interface GetRoutes {
   readonly "api/quorum": { readonly query: object; readonly answer: QuorumPage };
   readonly "api/topic-hot": DiagnosisRoute;
   readonly "api/group-why": DiagnosisRoute;
+  readonly "api/damage": { readonly query: object; readonly answer: DamagePage };
   readonly "api/copies": { readonly query: object; readonly answer: CopiesPage };
   readonly "api/moves": { readonly query: object; readonly answer: MovesPage };
   readonly "api/transactions": { readonly query: object; readonly answer: TransactionsPage };

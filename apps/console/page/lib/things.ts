@@ -27,7 +27,7 @@ export function hrefOf(thing: Thing): string {
     case "user":
       return formatAddress(["access"], { who: thing.name });
     case "cluster":
-      return formatAddress(["cluster"]);
+      return formatAddress(thing.name === "damage" ? ["cluster", "damage"] : ["cluster"]);
     case "list":
       return formatAddress([thing.name], thing.name === "groups" ? { q: "behind" } : {});
   }

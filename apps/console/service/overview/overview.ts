@@ -51,6 +51,7 @@ function checksOf(view: ClusterView): Cached<readonly Checked[]> {
 
 /** The broker, topic or other thing that the text of a finding names first, such as `broker 3` or `orders-7`. */
 function aboutOf({ check, text }: Checked): Thing | null {
+  if (check === "damage" || check === "scrubber") return { kind: "cluster", name: "damage" };
   const [, group] = check === "retention" ? (/ group (.*) (?:has not read|read them)/s.exec(text) ?? []) : [];
   if (group !== undefined) return { kind: "group", name: group };
   const [, broker] = /^broker (\d+)\b/.exec(text) ?? [];

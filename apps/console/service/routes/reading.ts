@@ -10,6 +10,7 @@ import {
   transactionsPage,
 } from "../cluster/cluster-pages.ts";
 import { copiesPage } from "../cluster/copies-page.ts";
+import { damagePage } from "../cluster/damage-page.ts";
 import { groupPage } from "../groups/group-page.ts";
 import { checksPage, overviewPage } from "../overview/overview.ts";
 import { changesFrom, changesSince, pictureNow } from "../overview/picture.ts";
@@ -56,6 +57,7 @@ export function declareReading(router: Router): void {
   );
   router.get("/api/brokers", ({ view }) => brokersPage(view));
   router.get("/api/quorum", ({ view }) => quorumPage(view));
+  router.get("/api/damage", ({ view }) => damagePage(view));
   router.get("/api/copies", ({ view }) => copiesPage(view));
   router.get("/api/moves", ({ view }) => movesPage(view));
   router.get("/api/transactions", ({ view }) => transactionsPage(view));

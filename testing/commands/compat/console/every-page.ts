@@ -32,6 +32,7 @@ export const clusterPages: readonly ShownPage[] = [
   ["brokers", "#/cluster", "td .opener"],
   ["quorum", "#/cluster/quorum", "td"],
   ["moves", "#/cluster/moves", ".empty"],
+  ["damage", "#/cluster/damage", "td, .notice"],
   ["copies", "#/cluster/copies", ".empty"],
   // The filter hides the transactions of the SQL job, whose states change all the time.
   ["transactions", "#/cluster/transactions?q=booking", ".empty"],

@@ -200,6 +200,7 @@ export async function consoleTable(world: World): Promise<Table> {
           "groups",
           "brokers",
           "copies",
+          "damage",
           "moves",
           "transactions",
           "features",

@@ -5,6 +5,7 @@ import { session } from "../../lib/session.ts";
 import { useStore } from "../../lib/store.ts";
 import { BrokersTab } from "./brokers-tab.tsx";
 import { CopiesTab } from "./copies-tab.tsx";
+import { DamageTab } from "./damage-tab.tsx";
 import { ClientsTab, FeaturesTab } from "./features-tab.tsx";
 import { MovesTab } from "./moves-tab.tsx";
 import { QuorumTab } from "./quorum-tab.tsx";
@@ -19,6 +20,7 @@ export function ClusterPage({ tab }: { tab: string }) {
     ["brokers", "Brokers", () => <BrokersTab />],
     ["quorum", "Quorum", () => <QuorumTab />],
     ["moves", "Moves", () => <MovesTab />],
+    ["damage", "Damage", () => <DamageTab />],
     ["copies", "Standby and backup", () => <CopiesTab />],
     ["transactions", "Transactions", () => <TransactionsTab />],
     ["settings", "Settings", () => <ClusterSettings />],
