@@ -298,6 +298,21 @@ export const inventory: readonly InventoryRow[] = [
     ),
   },
   {
+    data: "what a node knows about [damage](damage.md), and the old bytes of repaired metadata",
+    where:
+      "`log-inventory`, `scrub-checkpoint` and `*.sealed` in a data directory; `*.damage.deleted`, `quorum-committed` and `*.damaged` in its folders",
+    format: "Blumfeld's; Apache Kafka ignores or removes them",
+    fate: "local",
+    how: "they describe one disk",
+    files: [
+      "DATA/log-inventory",
+      "DATA/scrub-checkpoint",
+      "DATA/*.sealed",
+      "DATA/*/*.damage.deleted",
+      "DATA/*/*.damaged",
+    ],
+  },
+  {
     data: "[who owns the bucket](tiered-storage.md#a-bucket-has-one-owner)",
     where: "`owners/` in the bucket, and `bucket-owner.json` in the data directories",
     format: "Blumfeld's; Apache Kafka ignores both",
