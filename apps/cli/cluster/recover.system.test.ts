@@ -1,5 +1,5 @@
 // Takes disks away from nodes with real files and sockets, and follows the steps that `blum cluster recover` prints.
-import { cpSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { appendFileSync, cpSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { Admin, Consumer, Producer } from "@blumfeld/client";
 import { TcpNetwork } from "@blumfeld/host/transport";
 import { runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
@@ -57,6 +57,8 @@ async function clusterOf(quorum: "static" | "dynamic", roles = [both, both, both
         "default.replication.factor=2",
         "offsets.topic.num.partitions=1",
         "broker.heartbeat.interval.ms=300",
+        // Nodes start at the same time here, so empty ones could otherwise found a cluster before they hear of the survivor.
+        "blumfeld.quorum.empty.voter.wait.ms=-1",
         "controlled.shutdown.enable=false",
         quorum === "static"
           ? `controller.quorum.voters=${voterIds.map((voter) => `${voter}@${ofController(voter)}`)}`
@@ -218,6 +220,7 @@ test.each(["joins it", "prevails"])(
     }
     await lab.stop(1, 2, 3);
     await lab.replaceDisks(2, 3);
+    for (const id of [2, 3]) appendFileSync(lab.file(id), "\nblumfeld.quorum.empty.voter.wait.ms=30000");
     await lab.start(2, 3);
     await lab.create("orders", "2:3");
     await lab.write("orders", "second");

@@ -7,6 +7,7 @@ import {
   directoryFile,
   encodeOffsetCheckpoint,
   encodePartitionMetadata,
+  fileSuffix,
   MalformedCheckpoint,
   parsePartitionFolder,
   partitionFile,
@@ -44,7 +45,7 @@ export class FolderMoves {
     if (folder.name === name) return;
     for (const each of this.#directories) if (this.#disk.status(`${each}/${name}`) !== null) this.putAside(each, name);
     for (const file of checkpoints)
-      this.#editCheckpoint(`${directory}/${file}`, (rows) => rows.set(name, rows.get(folder.name) ?? 0));
+      this.#editCheckpoint(directory, file, (rows) => rows.set(name, rows.get(folder.name) ?? 0));
     this.#rename(directory, folder.name, name);
   }
 
@@ -66,31 +67,40 @@ export class FolderMoves {
   pruneCheckpoints(): void {
     for (const directory of this.#directories)
       for (const file of checkpoints)
-        this.#editCheckpoint(`${directory}/${file}`, (rows) => {
+        this.#editCheckpoint(directory, file, (rows) => {
           for (const name of rows.keys()) if (this.#disk.status(`${directory}/${name}`) === null) rows.delete(name);
         });
   }
 
   /** Lets consumers read these logs to their ends. A leader with too few replicas in sync would not allow that. */
   commit(folders: readonly FoundFolder[]): void {
-    for (const [directory, own] of groupBy(folders, (folder) => folder.directory))
-      this.#editCheckpoint(`${directory}/${directoryFile.highWatermarks}`, (rows) => {
+    for (const [directory, own] of groupBy(folders, (folder) => folder.directory)) {
+      // After a clean stop, a start would take the high watermarks from the inventory.
+      this.#remove(directory, directoryFile.cleanShutdown);
+      this.#editCheckpoint(directory, directoryFile.highWatermarks, (rows) => {
         for (const { endOffset, partition, topic } of own) rows.set(`${topic}-${partition}`, endOffset);
       });
+    }
   }
 
   #rename(directory: string, from: string, to: string): void {
     // The last clean stop says nothing about a folder that was not open then.
-    const mark = `${directory}/${directoryFile.cleanShutdown}`;
-    if (this.#disk.status(mark) !== null) {
-      this.#disk.removeFile(mark);
-      this.#disk.syncDirectory(directory);
-    }
+    this.#remove(directory, directoryFile.cleanShutdown);
+    this.#remove(directory, directoryFile.inventory);
     this.#disk.rename(`${directory}/${from}`, `${directory}/${to}`);
     this.#disk.syncDirectory(directory);
   }
 
-  #editCheckpoint(path: string, edit: (rows: Map<string, number>) => void): void {
+  #remove(directory: string, name: string): void {
+    if (this.#disk.status(`${directory}/${name}`) === null) return;
+    this.#disk.removeFile(`${directory}/${name}`);
+    this.#disk.syncDirectory(directory);
+  }
+
+  #editCheckpoint(directory: string, file: string, edit: (rows: Map<string, number>) => void): void {
+    const path = `${directory}/${file}`;
+    // Beside its sealed copy, a change of one bit would be taken for damage.
+    this.#remove(directory, file + fileSuffix.sealed);
     const rows = this.#readCheckpoint(path);
     edit(rows);
     const entries = [...rows].flatMap(([name, offset]) => {

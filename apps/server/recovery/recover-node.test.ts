@@ -252,3 +252,14 @@ test.each(["rebuild", "join"] as const)("a %s can be repeated after a power cut 
       });
   }
 });
+
+test.each([
+  ["orders-0", ["log-inventory", "cleaner-offset-checkpoint.sealed"]],
+  [stray("orders-0"), []],
+])("what the last stop has recorded does not undo the recovery of %s", (folder, remaining) => {
+  const { disk, recover } = nodeWith({ [folder]: topicId });
+  const names = [".kafka_cleanshutdown", "log-inventory", "cleaner-offset-checkpoint.sealed"];
+  for (const name of names) disk.writeFileAtomic(`/data/${name}`, Buffer.from("x"));
+  recover();
+  expect(names.filter((name) => disk.status(`/data/${name}`) !== null)).toEqual(remaining);
+});
