@@ -58,6 +58,6 @@ function noticeOf(range: BrokerRange): ShownNotice {
     text: `Offsets ${offsetsText(range)} are lost, and readers stop there: ${detail}.\nTo continue without them: ${giveUpCommand(range)}`,
     sinceMs,
     isPassing: true,
-    offsets: { topic, partition, ranges: [[startOffset, endOffset - 1]] },
+    offsets: { topic, partition, ranges: [[startOffset, endOffset - 1]], hasMore: false },
   };
 }
