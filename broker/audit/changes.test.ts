@@ -72,3 +72,22 @@ test("a change of settings has their values, but no password", () => {
     { resourceType: "BROKER", what: "log.retention.ms=5, ssl.key.password=******, num.io.threads removed" },
   ]);
 });
+
+test.each([
+  [ErrorCode.NONE, "done"],
+  [ErrorCode.CLUSTER_AUTHORIZATION_FAILED, "refused"],
+  [ErrorCode.INVALID_REQUEST, "failed"],
+  [undefined, "unknown"],
+])("giving records up with the error %s is a deletion with the outcome %s", (healingErrorCode, outcome) => {
+  const givenUp = { topic: "pay", partition: 2, startOffset: 3n, endOffset: 5n };
+  expect(recordsOf(ApiKey.AlterReplicaLogDirs, { givenUp }, { healingErrorCode })).toMatchObject([
+    {
+      operation: "DELETE_RECORDS",
+      resourceType: "TOPIC",
+      resource: "pay",
+      what: "damaged offsets 3 to 4 of partition 2",
+      outcome,
+    },
+  ]);
+  expect(recordsOf(ApiKey.AlterReplicaLogDirs, { givenUp: null }, { healingErrorCode })).toEqual([]);
+});

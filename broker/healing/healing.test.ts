@@ -1,11 +1,12 @@
 // Tests how brokers find and repair damage. The topic t has 12 batches of one record, and a new segment begins at 8.
 import { alterPartitionReassignments, decisionOf } from "@blumfeld/core/controller";
-import { RecordBatchBuilder } from "@blumfeld/core/model";
+import { offsetOf, RecordBatchBuilder } from "@blumfeld/core/model";
 import { ApiKey, ErrorCode, type RequestInitOf } from "@blumfeld/core/protocol";
 import { RemoteStorageError } from "@blumfeld/core/tiering";
 import { afterEach, expect, test, vi } from "vitest";
 import { AclOperation, allowAll } from "../base/security-interfaces.ts";
 import { DataCluster, type DataClusterOptions, until } from "../test-support/data-cluster.ts";
+import { attemptRepair } from "./repair-attempt.ts";
 
 let cluster: DataCluster;
 let original: Buffer;
@@ -206,6 +207,58 @@ test("a range without a sound copy is lost, also after a restart, until it is gi
     expect((await report(id)).ranges).toMatchObject([
       { topic: "t", startOffset: 3n, endOffset: 5n, state: "given-up" },
     ]);
+});
+
+test("records that one replica has given up are copied from another that has them", async () => {
+  await start([1, 2, 3]);
+  cluster.kill(3);
+  for (const id of [1, 2]) flip(id, 3);
+  await complain(3);
+  expect(await giveUp(1, 3, 4, true)).toBe(0);
+  expect(await giveUp(2, 3, 4)).toContain("broker 1: it has given records up; broker 3: it is not running");
+  await cluster.restart(3);
+  await whole(2);
+});
+
+test("a loss is still reported when the log begins inside it, and ends when a copy turns up", async () => {
+  await start([1, 2]);
+  for (const id of [1, 2]) for (const offset of [3, 4]) flip(id, offset);
+  const log = cluster.log(1, "t");
+  log.raiseLogStartOffset(offsetOf(4));
+  await scrub(1);
+  await reaches(1, "lost");
+  const suspect = vi.spyOn(log, "suspect");
+  expect([await errorAt(4), await complain(4), suspect.mock.calls]).toEqual([ErrorCode.CORRUPT_MESSAGE, "lost", []]);
+  vi.spyOn(log.forCleaner.space, "admits").mockReturnValue(false);
+  for (const offset of [3, 4]) flip(2, offset);
+  await cluster.log(2, "t").suspect(3);
+  expect(await giveUp(1, 4, 5)).toContain("may still be repaired (the copy cannot be written");
+});
+
+test("a replica that is not in sync and lacks its epochs waits, instead of reporting a loss", async () => {
+  await start([1, 2]);
+  cluster.node(2).broker.parts.replication!.close();
+  cluster.partition(2, "t").isr = [1];
+  vi.spyOn(cluster.log(2, "t"), "epochForOffset").mockReturnValue(-1 as never);
+  flip(2, 3);
+  await cluster.log(2, "t").suspect(3);
+  expect(await giveUp(2, 3, 4)).toContain("until this replica is in sync");
+});
+
+test("a source with a gap in every piece does not cause a new segment for each", async () => {
+  await start([1]);
+  healing(1).close();
+  for (let offset = 0; offset < 6; offset++) flip(1, offset);
+  const log = cluster.log(1, "t");
+  await log.suspect(0);
+  const batchAt = (offset: number) => original.subarray(offset * batchBytes, (offset + 1) * batchBytes);
+  async function* pieces() {
+    for (const from of [0, 3])
+      yield { startOffset: from, endOffset: from + 3, records: Buffer.concat([batchAt(from), batchAt(from + 2)]) };
+  }
+  const sources = [{ name: "a peer", isForeign: false, pieces }];
+  await attemptRepair({ log, sources, signal: new AbortController().signal, onRepaired() {} }, log.damage[0]!);
+  expect(log.damage).toMatchObject([{ startOffset: 1, endOffset: 6 }]);
 });
 
 test("uncommitted damage is no loss, and makes even a leader unfit that is alone in sync", async () => {

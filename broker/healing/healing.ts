@@ -52,7 +52,7 @@ export class Healing {
       addressOf: (brokerId) => parts.replication?.addressOf(brokerId) ?? null,
       onFitness: () => this.onFitness(),
     });
-    this.complaints = new Complaints(parts.clock);
+    this.complaints = new Complaints(parts.clock, common.spawn);
     this.registerMetrics();
   }
 

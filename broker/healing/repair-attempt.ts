@@ -9,7 +9,7 @@ import {
   offsetOf,
   wholeSizeAt,
 } from "@blumfeld/core/model";
-import { type RepairSource, SourceUnavailable } from "./repair-sources.ts";
+import { type RepairSource, type SourcePiece, SourceUnavailable } from "./repair-sources.ts";
 import { type OffsetRange, overlap } from "./sound-batches.ts";
 
 export interface CopiedRange extends OffsetRange {
@@ -25,9 +25,10 @@ export interface RepairAttempt {
   readonly onRepaired: (range: CopiedRange) => void;
 }
 
-interface Obstacle {
+export interface Obstacle {
   readonly text: string;
-  readonly isGap: boolean;
+  /** "gap": the source has no records for some offsets. "local": it has a copy, which this log could not take. */
+  readonly kind: "gap" | "source" | "local";
 }
 
 const foreignNote = "Apache Kafka or an earlier release, read as by a consumer";
@@ -37,11 +38,12 @@ function nameOf({ isForeign, name }: RepairSource): string {
 }
 
 /** Returns what has kept sources from helping. If damage remains without an obstacle, no sound copy of it exists. */
-export async function attemptRepair(attempt: RepairAttempt, range: OffsetRange): Promise<string[]> {
-  let obstacles = await askAll(attempt, range, false);
-  // A topic may have been compacted once. Its gaps are believed only if no source has records for them.
-  if (obstacles.length > 0 && obstacles.every(({ isGap }) => isGap)) obstacles = await askAll(attempt, range, true);
-  return [...new Set(obstacles.map(({ text }) => text))];
+export async function attemptRepair(attempt: RepairAttempt, range: OffsetRange): Promise<Obstacle[]> {
+  const obstacles = await askAll(attempt, range, false);
+  // A topic may have been compacted once, and a source may have given records up. Such gaps are believed only if no
+  // source has records for them.
+  const hasOnlyGaps = obstacles.length > 0 && obstacles.every(({ kind }) => kind === "gap");
+  return hasOnlyGaps ? askAll(attempt, range, true) : obstacles;
 }
 
 async function askAll(attempt: RepairAttempt, range: OffsetRange, allowsGaps: boolean): Promise<Obstacle[]> {
@@ -53,9 +55,9 @@ async function askAll(attempt: RepairAttempt, range: OffsetRange, allowsGaps: bo
         if (obstacle !== null) obstacles.push(obstacle);
       }
     } catch (error) {
-      if (error instanceof DiskError) return [{ text: `the copy cannot be written: ${error.message}`, isGap: false }];
+      if (error instanceof DiskError) return [{ text: `the copy cannot be written: ${error.message}`, kind: "local" }];
       if (!(error instanceof SourceUnavailable)) throw error;
-      obstacles.push({ text: `${nameOf(source)}: ${error.message}`, isGap: false });
+      obstacles.push({ text: `${nameOf(source)}: ${error.message}`, kind: "source" });
     }
   }
   return obstacles;
@@ -72,11 +74,14 @@ async function copy(
   const pieces = source.pieces(range);
   let next = await pieces.next();
   let hasFiller = false;
+  let sentEndOffset = range.startOffset;
+  const isHeldBack = ({ records }: SourcePiece): boolean => !allowsGaps && hasFillerBelow(range.endOffset, records);
   async function* runFrom(startOffset: number): AsyncGenerator<Buffer> {
     hasFiller = false;
-    for (let from = startOffset; !next.done && next.value.startOffset === from; ) {
+    sentEndOffset = startOffset;
+    while (!next.done && next.value.startOffset === sentEndOffset && !isHeldBack(next.value)) {
       const { endOffset, records } = next.value;
-      from = endOffset;
+      sentEndOffset = endOffset;
       hasFiller ||= hasFillerBelow(range.endOffset, records);
       next = await pieces.next();
       signal.throwIfAborted();
@@ -86,14 +91,18 @@ async function copy(
   try {
     while (!next.done) {
       signal.throwIfAborted();
+      if (isHeldBack(next.value)) return { text: `${nameOf(source)}: it has given records up`, kind: "gap" };
       const { isForeign } = source;
       const part = { startOffset: offsetOf(next.value.startOffset), endOffset: offsetOf(range.endOffset) };
       // A peer that does not check its log cannot tell a gap from a file that it has lost.
       const options = { isForeign, allowsGaps: allowsGaps && !isForeign };
       const outcome = await repairRange(log, part, runFrom(part.startOffset), options);
-      if (outcome.kind === "retry") return { text: "the log was busy", isGap: false };
-      if (outcome.kind === "refused") return { text: `${nameOf(source)}: ${outcome.reason}`, isGap: outcome.isGap };
+      if (outcome.kind === "retry") return { text: "the log was busy", kind: "local" };
+      if (outcome.kind === "refused")
+        return { text: `${nameOf(source)}: ${outcome.reason}`, kind: outcome.isGap ? "gap" : "source" };
       onRepaired({ ...part, endOffset: outcome.endOffset, bytes: outcome.bytes, source: nameOf(source), hasFiller });
+      // The log has refused a batch. The rest gets an attempt of its own, or each piece might cost a new segment.
+      if (outcome.endOffset < sentEndOffset) break;
     }
     return null;
   } finally {

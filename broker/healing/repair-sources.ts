@@ -110,8 +110,15 @@ class PeerSource implements RepairSource {
       } else if (sound.length === 0 && wholeSizeAt(records, 0) > 0) {
         // This peer does not know of its own damage. Its next batch may be sound.
         from = Math.max(from + 1, storedNextOffset(records, 0));
-      } else return;
+      } else if (sound.length > 0 && this.isAheadInSync)
+        throw new SourceUnavailable("its leader epochs prove nothing until this replica is in sync");
+      else return;
     }
+  }
+
+  private get isAheadInSync(): boolean {
+    const { isr } = this.partition;
+    return isr.includes(this.brokerId) && !isr.includes(this.parts.nodeId);
   }
 
   /**

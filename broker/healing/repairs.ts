@@ -6,7 +6,7 @@ import { ErrorCode } from "@blumfeld/core/protocol";
 import { RequestError } from "../base/request-context.ts";
 import type { Partition } from "../partition/partition.ts";
 import type { HealingJournal, ReportedRange } from "./healing-journal.ts";
-import { attemptRepair, type CopiedRange } from "./repair-attempt.ts";
+import { attemptRepair, type CopiedRange, type Obstacle } from "./repair-attempt.ts";
 import { type SourceParts, sourcesOf } from "./repair-sources.ts";
 import { type OffsetRange, overlap } from "./sound-batches.ts";
 
@@ -138,7 +138,8 @@ export class Repairs {
       if (!damageOf(partition).some((rest) => offsetsOf(rest) === offsets)) continue;
       const before = replica.findings.get(offsets);
       // A loss stays one while a replica is away that is known to lack the range.
-      const finding = before?.state === "lost" ? before : findingOf(partition, log, range, obstacles);
+      const staysLost = before?.state === "lost" && obstacles.every(({ kind }) => kind !== "local");
+      const finding = staysLost ? before : findingOf(partition, log, range, obstacles);
       if (finding.state === "waiting" && before === undefined && replica.attemptCount < quietAttemptCount) continue;
       findings.set(offsets, finding);
       if (finding.state === before?.state) continue;
@@ -219,9 +220,10 @@ function findingOf(
   { replicas }: Partition,
   log: PartitionLog,
   range: DamagedRange,
-  obstacles: readonly string[],
+  obstacles: readonly Obstacle[],
 ): Finding {
-  if (obstacles.length > 0) return { state: "waiting", detail: obstacles.join("; ") };
+  if (obstacles.length > 0)
+    return { state: "waiting", detail: [...new Set(obstacles.map(({ text }) => text))].join("; ") };
   if (replicas.length > 1 && range.startOffset >= log.highWatermark)
     return {
       state: "waiting",

@@ -115,7 +115,7 @@ test("repairs are remembered for a week, and a damaged checkpoint is ignored", a
 
 test("consumers' complaints are limited in each second", () => {
   let nowMs = 0;
-  const complaints = new Complaints({ monotonicMs: () => nowMs });
+  const complaints = new Complaints({ monotonicMs: () => nowMs }, () => {});
   const admitted = (atMs: number): number => {
     nowMs = atMs;
     return Array.from({ length: 20 }).filter(() => complaints.admit()).length;
@@ -123,17 +123,19 @@ test("consumers' complaints are limited in each second", () => {
   expect([0, 999, 1000].map(admitted)).toEqual([complaintsPerSecondMax, 0, complaintsPerSecondMax]);
 });
 
-test("the third response with records from one offset to one follower causes one check", () => {
-  const complaints = new Complaints({ monotonicMs: () => 0 });
-  const suspect = vi.fn();
-  const partition = { log: { suspect } } as unknown as Partition;
+test("the third response with records from one offset to one follower causes one check", async () => {
+  const checks: Promise<void>[] = [];
+  const complaints = new Complaints({ monotonicMs: () => 0 }, (work) => checks.push(work));
+  const check = vi.spyOn(complaints, "check");
+  const partition = { log: null } as Partition;
   const serve = (replicaId: number, fetchOffset: number, recordsBytes = 1) =>
     complaints.onFollowerAnswer(replicaId, [{ partition, fetchOffset, recordsBytes }]);
   for (const offset of [1, 1, 2, 2]) for (const replicaId of [2, 3]) serve(replicaId, offset);
   serve(2, 2, 0);
-  expect(suspect).not.toHaveBeenCalled();
+  expect(checks).toEqual([]);
   for (let count = 0; count < 2; count++) {
-    serve(2, 2);
-    expect(suspect.mock.calls).toEqual([[2]]);
+    serve(2, 2, 70);
+    await Promise.all(checks);
+    expect(check.mock.calls).toEqual([[partition, 2, 70]]);
   }
 });

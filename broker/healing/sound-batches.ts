@@ -38,12 +38,17 @@ function hasUnlistedEpoch(log: PartitionLog, batches: Buffer): boolean {
  * The sound batches from this offset on; null if the local log has no records there. An empty result means that the
  * first batch is damaged, which `log.damage` then shows, or that the log has changed. Rejects with DiskError.
  */
-export async function readSound(log: PartitionLog, from: number, isChecked = false): Promise<Buffer | null> {
+export async function readSound(
+  log: PartitionLog,
+  from: number,
+  bytesMax = pieceBytesMax,
+  isChecked = false,
+): Promise<Buffer | null> {
   if (log.isClosed) return Buffer.alloc(0);
   if (from >= log.writtenEndOffset) return null;
   let damagedOffset = from;
   try {
-    const slice = log.read(offsetOf(from), { bytesMax: pieceBytesMax, upTo: log.writtenEndOffset, minOneBatch: true });
+    const slice = log.read(offsetOf(from), { bytesMax, upTo: log.writtenEndOffset, minOneBatch: true });
     if (slice.kind !== "slice") return null;
     damagedOffset = Math.max(from, slice.firstBatchOffset);
     const bytes = Buffer.allocUnsafe(slice.sizeBytes);
@@ -51,13 +56,13 @@ export async function readSound(log: PartitionLog, from: number, isChecked = fal
     const size = log.isClosed ? 0 : soundBytes(log, slice, bytes.subarray(0, count));
     const sound = bytes.subarray(0, size);
     if (!withForeignEpochs.has(slice.file) && hasUnlistedEpoch(log, sound)) {
-      if (!isChecked) return log.suspect(slice.firstBatchOffset).then(() => readSound(log, from, true));
+      if (!isChecked) return log.suspect(slice.firstBatchOffset).then(() => readSound(log, from, bytesMax, true));
       withForeignEpochs.add(slice.file);
     }
     if (size > 0) return sound;
   } catch (error) {
     if (!(error instanceof DamagedSegment)) throw error;
-    damagedOffset = error.offset;
+    damagedOffset = Math.max(error.offset, log.logStartOffset);
   }
   if (!log.damage.some((range) => holds(range, damagedOffset))) await log.suspect(offsetOf(damagedOffset));
   return Buffer.alloc(0);
