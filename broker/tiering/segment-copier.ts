@@ -155,7 +155,7 @@ export class SegmentCopier {
   ): Promise<void> {
     const { copiedBytes, pace, storage } = this.parts;
     const files = partition.log === null ? null : closedSegmentFiles(partition.log, closed);
-    if (files === null) throw new Error(`the segment at ${closed.baseOffset} no longer exists`);
+    if (files === null) throw new Error(`the segment at ${closed.baseOffset} was deleted or has changed`);
     const paced: RemoteSource = {
       sizeBytes: closed.sizeBytes,
       async readAsync(target, position) {

@@ -1,8 +1,10 @@
 import { FaultyDisk } from "@blumfeld/host/simulated";
+import { fileOf, TestReplica } from "@blumfeld/testing/support/log/damaged-logs.ts";
 import { asClient, type LogWorld, logWorld, plainBatch } from "@blumfeld/testing/support/log/fixtures.ts";
 import { expect, test } from "vitest";
 import type { Offset } from "../model/index.ts";
 import {
+  checkClosedSegment,
   closedSegmentFiles,
   closedSegments,
   isCopyDue,
@@ -168,3 +170,24 @@ test.each([false, true])(
     expect(wholeRetention({ ...log.config, cleanupPolicy: { delete: true, compact: false } })).toEqual(limits);
   },
 );
+
+const firstClosed = (log: PartitionLog) => closedSegments(log, 0 as Offset, log.logEndOffset, 1)[0]!;
+
+test("damage below the log start offset does not hold back an upload, which needs the new size", async () => {
+  const replica = await TestReplica.filled();
+  const { log } = replica;
+  const listed = firstClosed(log);
+  replica.flip(fileOf(0), 70);
+  await expect(checkClosedSegment(log, listed)).rejects.toMatchObject({ offset: 0 });
+  expect(closedSegmentFiles(log, listed)).toBeNull();
+  log.deleteRecordsBefore(2 as Offset);
+  await checkClosedSegment(log, listed);
+  expect(closedSegmentFiles(log, listed)).toBeNull();
+  expect(closedSegmentFiles(log, firstClosed(log))).not.toBeNull();
+});
+
+test("a segment is not uploaded with what a damaged index had said about it", async () => {
+  const { log } = (await new TestReplica().start()).transact("da|d");
+  const isOffered = (wrong: object) => closedSegmentFiles(log, { ...firstClosed(log), ...wrong }) !== null;
+  expect([{}, { hasAborted: false }, { largestTimestamp: 1 }].map(isOffered)).toEqual([true, false, false]);
+});

@@ -8,6 +8,7 @@ import type { LogState } from "./log-state.ts";
 import type { PartitionLog } from "./partition-log.ts";
 import { localRetention } from "./retention/log-retention.ts";
 import { DamagedSegment } from "./segment/damaged-segment.ts";
+import { isSuperfluous } from "./segment/holes.ts";
 import type { Segment } from "./segment/segment.ts";
 
 /** What a log must know about its earlier records, those before its first local offset, which are only in remote storage. */
@@ -82,14 +83,19 @@ export function isCopyDue(log: PartitionLog, closed: ClosedSegment, nowMs: numbe
   return lagBytes >= 0 && sum(newer, ({ sizeBytes }) => sizeBytes) >= lagBytes;
 }
 
-/** Returns the files of a closed segment; null if the segment no longer exists. Throws DiskError if the disk fails. */
+/**
+ * Returns the files of a closed segment; null if the segment no longer exists, or if a check or a repair has changed it since
+ * it was listed. Throws DiskError if the disk fails.
+ */
 export function closedSegmentFiles(
   log: PartitionLog,
-  { baseOffset, endOffset }: ClosedSegment,
+  { baseOffset, endOffset, hasAborted, largestTimestamp, sizeBytes }: ClosedSegment,
 ): ClosedSegmentFiles | null {
   const state = log.forCleaner;
   const segment = state.segments.find((one) => one.baseOffset === baseOffset);
   if (segment === undefined || segment === state.active || log.isClosed) return null;
+  if (segment.holes.length > 0 || segment.writtenBytes !== sizeBytes) return null;
+  if (segment.largestTimestamp !== largestTimestamp || (segment.indexes.mayHaveAborted && !hasAborted)) return null;
   const { aborted, offsets, times } = segment.indexes.image();
   return {
     log: segment.log,
@@ -107,7 +113,8 @@ export function closedSegmentFiles(
  */
 export async function checkClosedSegment(log: PartitionLog, { baseOffset }: ClosedSegment): Promise<void> {
   const find = (): Segment | undefined => log.forCleaner.segments.find((one) => one.baseOffset === baseOffset);
-  if (find()?.holes.length === 0) await checkSegment(log, baseOffset);
+  // The check removes holes that the log start offset has passed.
+  if (find()?.holes.every((hole) => isSuperfluous(hole, log.logStartOffset))) await checkSegment(log, baseOffset);
   const segment = find();
   const hole = segment?.holes[0];
   if (hole !== undefined) throw new DamagedSegment(segment!.log.path, hole.position, hole.startOffset);
