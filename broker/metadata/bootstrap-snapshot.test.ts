@@ -39,7 +39,8 @@ test("the records reach the log, so that it is complete without the snapshot", a
 });
 
 test("damaged first records stop only the first start", async () => {
-  const [fresh, used] = [formattedDisk(), formattedDisk()];
+  const fresh = formattedDisk();
+  const used = formattedDisk();
   await levelAfterRun(used);
   for (const disk of [fresh, used]) disk.writeFileAtomic("/data/bootstrap.checkpoint", Buffer.from("damaged"));
   await expect(levelAfterRun(fresh)).rejects.toThrow("bootstrap.checkpoint");

@@ -40,5 +40,5 @@ test("the encoding keeps the first epoch, the last committed ones and all uncomm
   expect(Lineage.decode(long.encode())).toEqual(long);
   expect(Lineage.decode(long.encode(1)).spans.map(({ epoch }) => epoch)).toEqual([1, 4, 5, 6]);
   expect(() => Lineage.decode(Buffer.alloc(9))).toThrow("9 bytes");
-  expect(() => Lineage.decode(Buffer.alloc(8, 0xff))).toThrow("no integer");
+  expect(() => Lineage.decode(Buffer.alloc(8, 0xff))).toThrow("invalid integer");
 });

@@ -39,7 +39,7 @@ export class Lineage {
     const count = bytes.length / numberBytes;
     if (count % spanNumberCount !== 1) throw new MalformedMessage(`a lineage cannot have ${bytes.length} bytes`);
     const numbers = Array.from({ length: count }, (_, index) => bytes.readDoubleBE(index * numberBytes));
-    if (!numbers.every(Number.isInteger)) throw new MalformedMessage("a lineage has a number that is no integer");
+    if (!numbers.every(Number.isInteger)) throw new MalformedMessage("a lineage has an invalid integer");
     const lineage = new Lineage();
     lineage.committedEnd = numbers[0]!;
     for (let at = 1; at < count; at += spanNumberCount)

@@ -135,7 +135,8 @@ describe("a running node", () => {
     const quorum = await TestQuorum.founded(name.includes("snapshot") ? onlySnapshots : {});
     await quorum.stop(...quorum.voters);
     await quorum.start(...quorum.voters);
-    const [leader, broker] = [quorum.leader!, quorum.nodes[3]];
+    const leader = quorum.leader!;
+    const broker = quorum.nodes[3];
     harm(leader);
     await quorum.start(broker);
     expect([broker.names, states(leader), leader.quorum!.roleName]).toEqual([all, ["repaired"], "follower"]);
