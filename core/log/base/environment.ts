@@ -32,6 +32,8 @@ export interface LogEnvironment {
    * fails.
    */
   saveRecoveryPoints(directory: string): void;
+  /** Like `saveRecoveryPoints`, for the offsets below which the logs are compacted. */
+  saveCleanedOffsets(directory: string): void;
   /** Called when the device under `directory` has failed, but not when it is only full, because it may have room again. */
   onStorageFailure(directory: string, error: DiskError): void;
   /** Called when a log's damaged ranges have changed. */
@@ -66,6 +68,7 @@ export function standaloneEnvironment(
     },
     flushSoon() {},
     saveRecoveryPoints() {},
+    saveCleanedOffsets() {},
     onStorageFailure() {},
     onDamage() {},
     onRebuilt() {},

@@ -64,7 +64,7 @@ export function swapSegmentNow(state: LogState, replacement: Segment, original: 
 }
 
 /** The old segments are only partly replaced, so the directory goes offline, even if the device is only full. The next start completes the replacement. */
-function halfSwapped(state: LogState, error: unknown): unknown {
+export function halfSwapped(state: LogState, error: unknown): unknown {
   if (!(error instanceof DiskError)) return error;
   noteFailure(state, error);
   if (!state.isOffline) {

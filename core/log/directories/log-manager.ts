@@ -118,6 +118,7 @@ export class LogManager {
           for (const log of logs) log.forCleaner.isRecoveryPointLowered = false;
         }
       },
+      saveCleanedOffsets: (path) => this.saveCleanedOffsets(path),
       onStorageFailure: (directory, error) => this.onStorageFailure(directory, error),
       onDamage: (topicPartition) => this.health.noteDamage(topicPartition),
       onRebuilt: () => void this.health.rebuiltFileCount++,

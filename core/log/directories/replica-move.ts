@@ -18,6 +18,7 @@ import {
 import type { TopicPartition } from "../../model/index.ts";
 import { CleanerPace } from "../cleaner/pace.ts";
 import { checkSegment } from "../health/segment-check.ts";
+import { LogChanged } from "../health/segment-pass.ts";
 import { soundBytes } from "../health/sound-bytes.ts";
 import type { LogState } from "../log-state.ts";
 import type { PartitionLog } from "../partition-log.ts";
@@ -181,7 +182,9 @@ export class ReplicaMove {
     if (outcome.kind !== "slice") return false;
     // The original will be deleted. Only a check tells a lost end of a segment from a gap, and finds a wrong leader epoch.
     if (this.checkedOffset <= outcome.firstBatchOffset) {
-      const { nextOffset } = await checkSegment(current, this.checkedOffset);
+      const { nextOffset } = await checkSegment(current, this.checkedOffset, async () => {
+        if (this.isOver) throw new LogChanged();
+      });
       this.checkedOffset = nextOffset ?? Number.POSITIVE_INFINITY;
       return true;
     }

@@ -55,7 +55,7 @@ export class RangeCopy {
     this.hole = hole;
     this.startOffset = this.nextOffset = range.startOffset;
     this.endOffset = Math.min(range.endOffset, hole.endOffset);
-    const wasThinned = range.startOffset < Math.max(log.cleanedOffset ?? 0, log.copiedEndOffset);
+    const wasThinned = log.cleanedOffset !== null || range.startOffset < log.copiedEndOffset;
     this.allowsGaps = options.allowsGaps === true || log.config.cleanupPolicy.compact || wasThinned;
   }
 

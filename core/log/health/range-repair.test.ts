@@ -123,6 +123,8 @@ test("aborted records that a less compacted copy brings back are still aborted",
   });
   await replica.repairFrom(sound);
   expect([replica.ranges, abortedOf(replica, 2, 3), replica.log.cleanedOffset]).toEqual([[], [2], 0]);
+  await replica.restart("crash");
+  expect(replica.log.cleanedOffset).toBe(0);
 });
 
 test.each([7, 70])("compaction stops at a flip in byte %i, and resumes after the repair", async (at) => {

@@ -1,7 +1,7 @@
 // Fills a hole: writes a new segment beside the damaged one, syncs it, and swaps it in as compaction does. Until then the
 // old bytes stay in use, and a crash leaves one of the two.
 import { batchIsControl, batchProducerId, type Offset } from "../../model/index.ts";
-import { swapSegmentNow } from "../cleaner/segment-swap.ts";
+import { halfSwapped, swapSegmentNow } from "../cleaner/segment-swap.ts";
 import type { PartitionLog } from "../partition-log.ts";
 import { type AbortedEntry, decodeAborted, encodeAborted } from "../segment/aborted-entries.ts";
 import { type Hole, isSuperfluous, type OffsetRange, soundSpans } from "../segment/holes.ts";
@@ -48,11 +48,12 @@ export function repairRange(
     try {
       const first = await batches.next();
       if (copy.nextOffset === range.startOffset) return copy.refusal!;
-      const isCompacted = range.startOffset < (log.cleanedOffset ?? 0);
+      const isCompacted = log.cleanedOffset !== null;
       const fill = async (draft: SegmentDraft): Promise<number> => {
         for (let step = first; step.done !== true; step = await batches.next()) await draft.add(step.value);
+        const isCut = hole.cause === "missing";
         const holeBytes = hole.endPosition - hole.position;
-        if (options.isForeign === true && isCompacted && holeBytes > 0 && copy.bytes > holeBytes)
+        if (options.isForeign === true && isCompacted && !isCut && copy.bytes > holeBytes)
           throw new CopyRefused("the copy is less compacted than this replica, and could bring deleted keys back");
         if (copy.endsLikeHole(pass.segment.log)) copy.nextOffset = hole.endOffset;
         return copy.nextOffset;
@@ -119,7 +120,10 @@ export async function rewriteSegment(pass: SegmentPass, filling?: Filling): Prom
     pass.checkStill();
     if (mustWait() || segment.holes !== holes) throw new LogChanged();
     // The copy may have records that were compacted away here.
-    if (state.cleanedOffset !== null) state.cleanedOffset = Math.min(state.cleanedOffset, segment.baseOffset) as Offset;
+    if (state.cleanedOffset !== null) {
+      state.cleanedOffset = Math.min(state.cleanedOffset, segment.baseOffset) as Offset;
+      state.environment.saveCleanedOffsets(state.directory);
+    }
     // Recovery must know that the segment was synced, or it would take a remaining hole for the end of the log.
     state.environment.saveRecoveryPoints(state.directory);
   } catch (error) {
@@ -129,7 +133,11 @@ export async function rewriteSegment(pass: SegmentPass, filling?: Filling): Prom
     state.damage.isRepairing = false;
   }
   swapSegmentNow(state, draft.segment, segment);
-  state.clearBlindSpot();
+  try {
+    state.clearBlindSpot();
+  } catch (error) {
+    throw halfSwapped(state, error);
+  }
   state.damage.publish();
 }
 
