@@ -45,6 +45,7 @@ import { QuorumStateWriter } from "./storage/quorum-state-writer.ts";
 const electionBackoffMsBase = 50;
 /** After this many elections lost in a row, the upper bound of the random wait no longer doubles. Usually it has reached the configured maximum earlier. */
 const electionDoublingsMax = 10;
+const unknownVoterId = -1;
 
 export type NodeEndpoints = readonly { readonly nodeId: number; readonly host: string; readonly port: number }[];
 
@@ -138,7 +139,9 @@ export class QuorumCore {
     this.highWatermark = options.log.setHighWatermark(loaded.snapshotEnd.endOffset as Offset);
     // In a dynamic quorum a new disk has a new directory id, and so is not taken for the old voter.
     const mayBeWiped = this.kraftVersion === 0 && this.isVoter && this.logEnd.endOffset === 0;
-    const otherVoterIds = this.peerIds ?? [];
+    const peerIds = this.peerIds ?? [];
+    // A dynamic voter that has lost its whole folder knows no voters, so it never knows that it has heard of all logs.
+    const otherVoterIds = this.isIncomplete && peerIds.length === 0 ? [unknownVoterId] : peerIds;
     const { clock, logger } = options;
     const waitMs = this.settings.emptyVoterWaitMs;
     this.emptyVoter = mayBeWiped || this.isIncomplete ? new EmptyVoter({ otherVoterIds, waitMs, clock, logger }) : null;

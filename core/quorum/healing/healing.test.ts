@@ -65,6 +65,20 @@ describe("a start", () => {
     expect(quorum.leader?.id).toBeUndefined();
   });
 
+  test("without a folder, and so without a list of voters, votes only after the wait", async () => {
+    const quorum = await TestQuorum.founded();
+    const [one, two] = quorum.nodes;
+    await quorum.stop(...quorum.voters);
+    two.restore();
+    await quorum.start(one);
+    const bootstrapServers = [{ id: 1, host: "localhost", port: 1 }];
+    quorum.options = { staticVoters: null, hasPartitions: true, bootstrapServers };
+    await quorum.start(two);
+    expect(quorum.leader?.id).toBeUndefined();
+    await quorum.pass(35_000);
+    expect(two.names).toEqual(all);
+  });
+
   test("of three voters with damage in three places makes all whole", async () => {
     const quorum = await TestQuorum.founded();
     await quorum.stop(...quorum.voters);
