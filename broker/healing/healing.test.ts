@@ -1,4 +1,5 @@
 // Tests how brokers find and repair damage. The topic t has 12 batches of one record, and a new segment begins at 8.
+import { DiskError } from "@blumfeld/core/base";
 import { alterPartitionReassignments, decisionOf } from "@blumfeld/core/controller";
 import { offsetOf, RecordBatchBuilder } from "@blumfeld/core/model";
 import { ApiKey, ErrorCode, type RequestInitOf } from "@blumfeld/core/protocol";
@@ -6,6 +7,7 @@ import { RemoteStorageError } from "@blumfeld/core/tiering";
 import { afterEach, expect, test, vi } from "vitest";
 import { AclOperation, allowAll } from "../base/security-interfaces.ts";
 import { DataCluster, type DataClusterOptions, until } from "../test-support/data-cluster.ts";
+import { Healing } from "./healing.ts";
 import { attemptRepair } from "./repair-attempt.ts";
 
 let cluster: DataCluster;
@@ -332,6 +334,19 @@ test("the background pass finds damage that nobody reads", async () => {
   });
   flip(2, 9);
   await whole(2);
+});
+
+test("a segment that the device cannot read is logged and counted as damage", async () => {
+  await start([1]);
+  const { parts } = cluster.node(1).broker;
+  const gauge = vi.fn();
+  const { scrubber } = new Healing({ ...parts, meter: { ...parts.meter, gauge } });
+  const { log: file } = cluster.log(1, "t").forCleaner.active;
+  Object.assign(file, { readUncached: () => Promise.reject(new DiskError("EIO", file.path, "read")) });
+  scrubber.request(null);
+  await until("the check has ended", () => !scrubber.progress.isScrubbing);
+  expect(logged(1)).toContain("the segment could not be checked");
+  expect(gauge.mock.calls.find(([name]) => name === "blumfeld_replicas_damaged")![2]()).toBe(1);
 });
 
 test("the report names stray folders, and requests about unknown things are refused", async () => {

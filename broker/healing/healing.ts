@@ -101,7 +101,9 @@ export class Healing {
     meter.gauge(
       "blumfeld_replicas_damaged",
       "Replicas with offsets that cannot be read.",
-      () => repairs.damaged.length,
+      () =>
+        new Set([...repairs.ranges(), ...scrubber.failures()].map(({ partition, topic }) => `${topic}-${partition}`))
+          .size,
     );
     meter.gauge("blumfeld_replica_lost_offsets", "Damaged offsets of which no sound copy exists.", () =>
       sum(repairs.ranges(), lostCount),

@@ -5,16 +5,18 @@ import {
   batchHeaderBytes,
   batchLogOverheadBytes,
   batchMagic,
+  batchProducerId,
   batchRefreshCrc,
   batchStamp,
   controlKey,
   endTxnMarkerValue,
   RecordBatchBuilder,
+  storedSizeAt,
 } from "../../model/index.ts";
 import type { LogState } from "../log-state.ts";
 import type { ProducerEntry } from "../producers/producer-row.ts";
 import { abortedEntries } from "../read/log-read.ts";
-import type { OffsetRange } from "../segment/holes.ts";
+import type { Hole, OffsetRange } from "../segment/holes.ts";
 
 /** Empty batches that cover the offsets, one for each leader epoch. */
 export function emptyBatches({ epochs }: LogState, startOffset: number, endOffset: number): Buffer {
@@ -37,7 +39,7 @@ export function emptyBatches({ epochs }: LogState, startOffset: number, endOffse
 }
 
 /** `open`: the producers that have an open transaction at the start of the range. */
-export function fillerBatches(state: LogState, range: OffsetRange, open: readonly ProducerEntry[]): Buffer {
+export function fillerBatches(state: LogState, hole: Hole, range: OffsetRange, open: readonly ProducerEntry[]): Buffer {
   const { endOffset, startOffset } = range;
   const aborted = abortedEntries(state, startOffset, endOffset);
   const markers = new Map<number, Buffer>();
@@ -46,13 +48,15 @@ export function fillerBatches(state: LogState, range: OffsetRange, open: readonl
     if (lastOffset < endOffset) markers.set(lastOffset, markerBatch("abort", producerId, producer));
   }
   // A transaction that is neither aborted nor still open was committed. If its own marker follows, a second does no harm.
+  // But a recovery across the range has lost the outcome. Then it is aborted, or the producer's next commit would include it.
+  const isKnown = state.damage.blindSpot === null;
   let free: number = startOffset;
-  for (const producer of state.damage.blindSpot === null ? open : []) {
+  for (const producer of isKnown ? open : mayHaveEnded(state, hole, open)) {
     const { producerId, transactionFirstOffset } = producer;
     if (aborted.some((entry) => entry.producerId === producerId && entry.firstOffset < startOffset)) continue;
-    if (state.producers.entry(producerId)?.transactionFirstOffset === transactionFirstOffset) continue;
+    if (isKnown && state.producers.entry(producerId)?.transactionFirstOffset === transactionFirstOffset) continue;
     while (markers.has(free)) free++;
-    if (free < endOffset) markers.set(free, markerBatch("commit", producerId, producer));
+    if (free < endOffset) markers.set(free, markerBatch(isKnown ? "commit" : "abort", producerId, producer));
   }
   const batches: Buffer[] = [];
   let nextOffset: number = startOffset;
@@ -62,6 +66,19 @@ export function fillerBatches(state: LogState, range: OffsetRange, open: readonl
     nextOffset = offset + 1;
   }
   return Buffer.concat([...batches, emptyBatches(state, nextOffset, endOffset)]);
+}
+
+/** The producers whose marker a recovery may have missed in the hole. A hole of one batch tells by its size and header. */
+function mayHaveEnded(state: LogState, hole: Hole, open: readonly ProducerEntry[]): readonly ProducerEntry[] {
+  if (hole.startOffset < state.damage.blindSpot!.offset) return [];
+  const segment = state.segments[state.segmentIndexFor(hole.startOffset)]!;
+  const { endPosition, position } = hole;
+  const header = Buffer.alloc(batchHeaderBytes);
+  const sizeBytes = storedSizeAt(header, 0, segment.log.read(header, position));
+  if (sizeBytes !== endPosition - position) return open;
+  if (sizeBytes !== markerBatch("abort", 0, undefined).length) return [];
+  const named = open.filter(({ producerId }) => producerId === batchProducerId(header, 0));
+  return named.length > 0 ? named : open;
 }
 
 function markerBatch(type: "abort" | "commit", producerId: number, producer: ProducerEntry | undefined): Buffer {

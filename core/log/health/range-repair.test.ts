@@ -109,6 +109,20 @@ test("after a recovery across a damaged marker, its transaction stays unstable u
   expect([abortedOf(replica), replica.log.lastStableOffset, await replica.scrub()]).toEqual([[2], 6, []]);
 });
 
+test.each([
+  ["dc|dadc", "marker", 65, [2]],
+  ["dc|dadc", "marker's length", 11, [2]],
+  ["dc|dadc", "marker's producer", 50, [2]],
+  ["dc|dddc", "record", 65, []],
+])("in %s, giving up a %s after a recovery commits no aborted record", async (script, _what, at, aborted) => {
+  const replica = (await new TestReplica().start()).transact(script);
+  const { position } = replica.log.forCleaner.active.find(3)!;
+  await replica.restart("crash", () => replica.flip(fileOf(2), position + at));
+  expect(replica.log.lastStableOffset).toBe(2);
+  await giveUpRange(replica.log, rangeOf(3, 4));
+  expect([abortedOf(replica), abortedOf(replica, 4), replica.log.lastStableOffset]).toEqual([aborted, [], 6]);
+});
+
 test("aborted records that a less compacted copy brings back are still aborted", async () => {
   const [replica, sound] = [await new TestReplica(compact).start(), await new TestReplica(compact).start()];
   for (const one of [replica, sound]) one.transact("dcd|adc|d");

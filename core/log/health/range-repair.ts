@@ -72,7 +72,8 @@ export function giveUpRange(log: PartitionLog, range: OffsetRange): Promise<Repa
   return atHole(log, range, async (pass, hole) => {
     const lost = { startOffset: range.startOffset, endOffset: Math.min(range.endOffset, hole.endOffset) as Offset };
     const fill = async (draft: SegmentDraft): Promise<number> => {
-      await draft.add(fillerBatches(pass.state, lost, draft.replay.open));
+      pass.checkStill();
+      await draft.add(fillerBatches(pass.state, hole, lost, draft.replay.open));
       return lost.endOffset;
     };
     await rewriteSegment(pass, { hole, startOffset: lost.startOffset, fill });
