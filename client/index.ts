@@ -144,7 +144,7 @@ export { LogTruncatedError, type LogTruncation } from "./consumer/log-truncated.
 export { BatchIterator, Message, MessageBatch, MessageOrigin, type PartitionProgress } from "./consumer/message.ts";
 export type { AutoOffsetReset, ConsumerOptions, IsolationLevel } from "./consumer/options.ts";
 export type { OffsetWithEpoch, PartitionOffset, StartAt } from "./consumer/partition-set.ts";
-export type { CopiedPartition, PositionGap } from "./consumer/position-gap.ts";
+export type { CopiedPartition, GivenUpOffsets, PositionGap } from "./consumer/position-gap.ts";
 export type { ReadOptions } from "./consumer/reading.ts";
 export type {
   RunBatches,

@@ -8,6 +8,7 @@ import type { Uuid } from "@blumfeld/core/base";
 import { batchRecordsBytes, DecompressionProblem, storedBatch } from "@blumfeld/core/compression";
 import {
   batchAt,
+  batchIsGivenUp,
   fetchedOrder,
   isEpochAboveNext,
   misplacedReason,
@@ -24,7 +25,7 @@ import { CorruptBatchError } from "../log/corrupt-batch.ts";
 import { EpochTrail } from "./epoch-trail.ts";
 import { type BatchIterator, type Message, MessageBatch, type PartitionProgress } from "./message.ts";
 import { OffsetTracker } from "./offset-tracker.ts";
-import type { LostPosition } from "./position-gap.ts";
+import type { GivenUpOffsets, LostPosition } from "./position-gap.ts";
 
 /** Where to continue. `beforeEnd`: this many offsets before the end of the log, but not before its beginning. */
 export type ResetTarget = "earliest" | "latest" | { readonly timestamp: number } | { readonly beforeEnd: number };
@@ -74,6 +75,7 @@ export interface DecodeOptions {
   readonly isReadCommitted: boolean;
   readonly checkCrcs: boolean;
   readonly decompressedBytesMax: number;
+  readonly onGivenUp?: ((offsets: GivenUpOffsets) => void) | undefined;
 }
 
 export class AssignedPartition {
@@ -376,6 +378,7 @@ export class AssignedPartition {
       const view = storedBatch(chunk.buffer, chunk.at, { outputBytesMax: options.decompressedBytesMax });
       if (view instanceof DecompressionProblem) throw this.#decompressionError(view, chunk);
       if (!this.#isWanted(view, chunk, options)) {
+        this.#tellIfGivenUp(view, options);
         chunk.at += size;
         this.tracker.position = Math.max(this.position, view.nextOffset);
         continue;
@@ -387,6 +390,11 @@ export class AssignedPartition {
       this.#batch = new MessageBatch(this, view, records, this.position, chunk.progress);
     }
     return this.#batch;
+  }
+
+  #tellIfGivenUp(view: RecordBatchView, { onGivenUp }: DecodeOptions): void {
+    if (view.lastOffset < this.position || !batchIsGivenUp(view.buffer, view.position)) return;
+    onGivenUp?.({ topic: this.topic, partition: this.partition, offset: view.baseOffset, nextOffset: view.nextOffset });
   }
 
   #closeBatch(nextOffset: number): void {

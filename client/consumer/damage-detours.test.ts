@@ -1,8 +1,8 @@
 // Tests that readers neither skip nor misnumber records if one replica has a flipped bit in any field of a batch.
 
-import { storedNextOffset } from "@blumfeld/core/model";
+import { batchAt, batchRefreshCrc, storedNextOffset } from "@blumfeld/core/model";
 import { ApiKey, type DescribeLogDirsRequest, ErrorCode, type FetchRequest } from "@blumfeld/core/protocol";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { readLogs } from "../log/log-reading.ts";
 import { ConsumerFixture, orders0, range } from "../test-support/consumer-fixture.ts";
 
@@ -124,4 +124,23 @@ test.each([
   const consumer = fixture.consumer({ groupId: undefined });
   consumer.assign([{ ...orders0, startAt: { offset: 2 * batch, leaderEpoch: 0 } }]);
   expect(await fixture.poll(consumer, ms)).toEqual(range(2 * batch, 10));
+});
+
+test("offsets that were given up are reported, unlike batches that compaction has emptied", async () => {
+  for (const [index, timeMs, producerId] of [
+    [1, -1n, -1n],
+    [2, 0n, -1n],
+    [3, -1n, 0n],
+  ] as const) {
+    const { bytes } = fixture.partition(0).batches[index]!;
+    bytes.writeInt32BE(0, batchAt.recordCount);
+    bytes.writeBigInt64BE(timeMs, batchAt.maxTimestamp);
+    bytes.writeBigInt64BE(producerId, batchAt.producerId);
+    batchRefreshCrc(bytes, 0);
+  }
+  const onGivenUp = vi.fn();
+  const consumer = fixture.consumer({ groupId: undefined, onGivenUp });
+  consumer.assign([{ ...orders0, startAt: 3 }]);
+  expect(await readAll(consumer)).toEqual(all.slice(8));
+  expect(onGivenUp.mock.calls).toEqual([[{ ...orders0, offset: 2, nextOffset: 4 }]]);
 });

@@ -4,7 +4,7 @@ import { clientError } from "../base/errors.ts";
 import { type ClientOptions, checkedNumber, checkOptionNames } from "../connection/options.ts";
 import { type GroupOptions, type ResolvedGroupOptions, resolveGroupOptions } from "./group/options.ts";
 import type { ConsumerInterceptor } from "./interceptors.ts";
-import type { CopiedPartition, PositionGap } from "./position-gap.ts";
+import type { CopiedPartition, GivenUpOffsets, PositionGap } from "./position-gap.ts";
 
 /** "read_uncommitted" also reads messages of open and aborted transactions; "read_committed" does not. */
 export type IsolationLevel = "read_uncommitted" | "read_committed";
@@ -35,6 +35,11 @@ export interface ConsumerOptions extends ClientOptions, GroupOptions {
    * that stores topic ids with its offsets takes the new id from here on. If it throws, the error is logged.
    */
   readonly onCopy?: (partition: CopiedPartition) => void;
+  /**
+   * Called when the consumer passes over lost offsets that an operator has given up, before any message behind them is
+   * handed out. If it throws, the read throws that error, and the position stays.
+   */
+  readonly onGivenUp?: (offsets: GivenUpOffsets) => void;
   /** Whether to read messages of open and aborted transactions. Default "read_uncommitted", which reads them. */
   readonly isolationLevel?: IsolationLevel;
   /** The broker answers a fetch when it has this many bytes, or after fetchWaitMsMax. Default 1. */
@@ -74,6 +79,7 @@ const consumerOptionNames: Readonly<Record<Exclude<keyof ConsumerOptions, keyof 
   autoOffsetResetByTopic: true,
   onGap: true,
   onCopy: true,
+  onGivenUp: true,
   isolationLevel: true,
   fetchBytesMin: true,
   fetchWaitMsMax: true,
@@ -104,6 +110,7 @@ export interface ResolvedConsumerOptions {
   readonly autoOffsetResetByTopic: ReadonlyMap<string, "earliest" | "latest">;
   readonly onGap: ConsumerOptions["onGap"];
   readonly onCopy: ConsumerOptions["onCopy"];
+  readonly onGivenUp?: ConsumerOptions["onGivenUp"];
   readonly isReadCommitted: boolean;
   readonly fetchBytesMin: number;
   readonly fetchWaitMsMax: number;
@@ -157,6 +164,7 @@ export function resolveConsumerOptions(options: ConsumerOptions): ResolvedConsum
     autoOffsetResetByTopic: resolveResetsByTopic(options),
     onGap: options.onGap,
     onCopy: options.onCopy,
+    onGivenUp: options.onGivenUp,
     isReadCommitted: isolation === "read_committed",
     fetchBytesMin: checkedNumber("fetchBytesMin", options.fetchBytesMin, 1, 0, int32Max),
     fetchWaitMsMax: checkedNumber("fetchWaitMsMax", options.fetchWaitMsMax, 500, 0, int32Max),

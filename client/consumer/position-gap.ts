@@ -25,6 +25,13 @@ export interface CopiedPartition extends TopicPartitionInput {
   readonly topicId: string;
 }
 
+/** Offsets of which no replica had a sound copy, and which `blum cluster scrub --give-up` has dropped. */
+export interface GivenUpOffsets extends TopicPartitionInput {
+  readonly offset: number;
+  /** The first offset after them. */
+  readonly nextOffset: number;
+}
+
 /** A position that was given up, while the new one is being looked up. */
 export interface LostPosition {
   readonly offset: number;

@@ -156,6 +156,15 @@ export function batchRecordCount(buffer: Buffer, position: number): number {
   return readInt32(buffer, position + batchAt.recordCount);
 }
 
+/** Whether the batch stands for lost records that were given up. One that compaction has emptied keeps its time. */
+export function batchIsGivenUp(buffer: Buffer, position: number): boolean {
+  return (
+    batchRecordCount(buffer, position) === 0 &&
+    batchMaxTimestamp(buffer, position) < 0 &&
+    batchProducerId(buffer, position) < 0
+  );
+}
+
 /** One batch as an object. Each getter reads the field from the bytes. */
 export class RecordBatchView {
   readonly buffer: Buffer;

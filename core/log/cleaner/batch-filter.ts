@@ -7,6 +7,7 @@ import {
   batchDeleteHorizon,
   batchHeaderBytes,
   batchIsControl,
+  batchIsGivenUp,
   batchIsLogAppendTime,
   batchLastOffset,
   batchLogOverheadBytes,
@@ -123,6 +124,8 @@ export class BatchFilter {
    * not match the batch's header.
    */
   filter(bytes: Buffer, at: number, records: Buffer, start: number, end: number): BatchOutcome {
+    // Readers could not tell the gap that it would leave from one of compaction.
+    if (batchIsGivenUp(bytes, at)) return kept;
     const { round, cursor } = this;
     const isControl = batchIsControl(bytes, at);
     cursor.open(bytes, at, records, start, end);

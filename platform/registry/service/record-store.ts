@@ -17,6 +17,8 @@ export interface RecordStoreOptions {
   readonly transactionalId: string;
   /** Applies a record to the state. Returns it decoded, or null if it is not a record that a registry writes. */
   readonly apply: (key: Buffer | null, value: Buffer | null, timestampMs: number) => AnyRecord | null;
+  /** Called where the topic lacks lost records, with the offset behind them. */
+  readonly onGivenUp?: (nextOffset: number) => void;
   /** A record without an effect. A new leader writes it to learn where the topic ends. Null if the topic's format has no such record. */
   readonly noOp: AnyRecord | null;
   /** Called when the store gets no more records from the topic, for example because the registry's Kafka user may no longer read it. */
@@ -56,6 +58,7 @@ export class RecordStore {
       replicationFactorMin: 1,
       transactionalId,
       onError,
+      onGivenUp: ({ nextOffset }) => options.onGivenUp?.(nextOffset),
       onRecord: ({ key, offset, timestamp, value }) => {
         const record = apply(key, value, timestamp);
         if (record?.type === "no-op") return;

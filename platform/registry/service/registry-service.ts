@@ -62,6 +62,7 @@ async function start(context: Context): Promise<StartedService> {
     transactionalId: groupId,
     noOp: { type: "no-op" },
     apply: (key, value, timestampMs) => applied(readRecord(key, value, timestampMs), state),
+    onGivenUp: (nextOffset) => state.skipLostIds(nextOffset),
   });
   const keyStore = openedOnce(async () => {
     let isOpen = false;

@@ -47,3 +47,15 @@ test("ids and versions end at 2^31 - 1", () => {
   expect(post("b", {}).body).toMatchObject({ error_code: 42205, message: expect.stringContaining("2147483647") });
   expect(registry.register("b", '"int"').id).toBe(2 ** 31 - 1);
 });
+
+test("no context uses the ids that lost records may have had", () => {
+  const registry = new RegistryFixture();
+  registry.register("a", '"int"');
+  registry.state.skipLostIds(10);
+  registry.state.skipLostIds(12);
+  expect(registry.state.missingIdRecords()).toEqual([{ type: "id-max", context: ".", id: 13 }]);
+  registry.state.apply({ type: "context", context: ".named", isGone: false });
+  expect(["b", ":.lost:b", ":.named:b"].map((subject) => registry.register(subject, '"long"').id)).toEqual([
+    14, 13, 13,
+  ]);
+});

@@ -57,6 +57,8 @@ export class RegistryState {
   readonly #referrers = new SchemasByKey();
   /** The schemas whose rules encrypt with each key encryption key (KEK), by the key's name. Includes soft-deleted schemas. */
   readonly #encrypted = new SchemasByKey();
+  /** The offset behind the last lost record. A context that was lost as a whole may have used so many ids. */
+  #lostEnd = 0;
 
   /** Rises with each record. Code that caches something computed from this state compares the number, to know whether its copy is out of date. */
   revision = 0;
@@ -98,6 +100,15 @@ export class RegistryState {
     }
   }
 
+  /**
+   * Call this where records before `nextOffset` are lost, because messages may still carry their ids. The count of the
+   * lost records is no bound: one of them may have stood for many deleted schemas. But each id has taken an offset.
+   */
+  skipLostIds(nextOffset: number): void {
+    for (const context of this.#contexts.values()) context.idMax += nextOffset - this.#lostEnd;
+    this.#lostEnd = nextOffset;
+  }
+
   /** The versions of a subject from the lowest to the highest, soft-deleted ones too. */
   versionsOf(subject: string): readonly SchemaVersion[] {
     return this.#contexts.get(splitSubject(subject).context)?.subjects.get(subject) ?? [];
@@ -117,11 +128,11 @@ export class RegistryState {
   }
 
   nextId(context: string): number {
-    return (this.#contexts.get(context)?.idMax ?? 0) + 1;
+    return this.idMax(context) + 1;
   }
 
   idMax(context: string): number {
-    return this.#contexts.get(context)?.idMax ?? 0;
+    return this.#contexts.get(context)?.idMax ?? this.#lostEnd;
   }
 
   recordedIdMax(context: string): number {
@@ -195,6 +206,7 @@ export class RegistryState {
     let context = this.#contexts.get(name);
     if (context === undefined) {
       context = new Context();
+      context.idMax = this.#lostEnd;
       this.#contexts.set(name, context);
     }
     return context;

@@ -13,7 +13,15 @@
 //   });                                                        // everything in the topic is in `rows`
 //   await table.write([{ key: "colour", value: "blue" }]);     // and now this too
 
-import { Admin, type ClientOptions, Consumer, KafkaError, type Message, type ProducerRecord } from "@blumfeld/client";
+import {
+  Admin,
+  type ClientOptions,
+  Consumer,
+  type GivenUpOffsets,
+  KafkaError,
+  type Message,
+  type ProducerRecord,
+} from "@blumfeld/client";
 import { ReplicaRepair } from "@blumfeld/core/balance";
 import { unlessAborted } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
@@ -40,6 +48,8 @@ export interface TopicTableOptions extends CompactedTopic {
   onRecord(record: Message): void;
   /** Called for records that `onRecord` refused. The table continues after them. Default: logs them. */
   onDamaged?(damage: DamagedRecord): void;
+  /** Called, in the order of the records, for lost offsets that an operator has given up. They are logged too. */
+  onGivenUp?(offsets: GivenUpOffsets): void;
   /** Called while `open` reads the topic. `done`: how many of its offsets have been read. `total`: how many there are. */
   onProgress?(done: number, total: number): void;
   /** Called when the table gets no more records, for example because this user may no longer read the topic. Open a new table then. Default: logs the error. */
@@ -80,6 +90,10 @@ export class TopicTable implements AsyncDisposable {
       ...client,
       autoOffsetReset: "none",
       isolationLevel: "read_committed",
+      onGivenUp: (offsets) => {
+        logger?.warn({ ...offsets }, "the state lacks lost records that were given up");
+        options.onGivenUp?.(offsets);
+      },
     });
     const reader = new TopicReader(consumer, {
       topic,
