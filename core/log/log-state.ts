@@ -89,6 +89,8 @@ export class LogState {
   isGapless = false;
   /** The leader epochs below this offset come from a file that nothing vouches for. */
   epochsTrustedFrom = 0;
+  /** Whether that file has turned out to be wrong. It then proves nothing that an epoch is not in it. */
+  hasMendedEpochs = false;
   /**
    * Rises whenever the log is truncated, moved or closed. Asynchronous work on the log's files remembers this number when it begins, and begins again if the
    * number has changed in the meantime.

@@ -71,7 +71,8 @@ export class EpochCheck {
     const isOutOfOrder = epoch < (before?.epoch ?? 0) || epoch > (after?.epoch ?? epoch);
     if (isOutOfOrder && before !== undefined && before.epoch === after?.epoch) return before.epoch;
     if ([before, after].some((run) => run !== undefined && run.epoch !== run.listed)) return -1;
-    const isUnheardOf = before?.epoch === listed && this.entries.every((entry) => entry.epoch !== epoch);
+    const isBorneOut = !this.state.hasMendedEpochs && (before?.epoch === listed || after?.epoch === listed);
+    const isUnheardOf = isBorneOut && this.entries.every((entry) => entry.epoch !== epoch);
     const isTrusted = startOffset >= this.state.epochsTrustedFrom;
     return isOutOfOrder || (isListed && (isTrusted || isUnheardOf)) ? listed : -1;
   }
@@ -96,6 +97,7 @@ export class EpochCheck {
     if (isBorneOut && early !== undefined && early.epoch > runs.at(-1)!.epoch && after[0]?.startOffset !== endOffset)
       mended.splice(mended.length - after.length, 0, { epoch: early.epoch, startOffset: endOffset as Offset });
     state.epochs.restore(mended);
+    state.hasMendedEpochs = true;
     return true;
   }
 }

@@ -49,6 +49,25 @@ test.each(["partition.metadata", "leader-epoch-checkpoint"])("a flipped %s is wr
   expect([await replica.scrub(), await replica.scrub()]).toEqual([[`/one/topic-0/${name}`], []]);
 });
 
+test("a lost epoch file does not make the only batch of an epoch look flipped", async () => {
+  const replica = await new TestReplica().start();
+  for (const epochs of [[0], [0, 1], [2]]) {
+    replica.log.roll();
+    for (const epoch of epochs) replica.append(undefined, epoch);
+  }
+  const [content, epochs] = [replica.content(), replica.log.leaderEpochs];
+  await replica.restart("crash", () => replica.disk.removeFile("/one/topic-0/leader-epoch-checkpoint"));
+  await replica.scrub();
+  expect([replica.content(), replica.log.leaderEpochs]).toEqual([content, epochs]);
+});
+
+test("after a crash, the first batch of an epoch gets that epoch back", async () => {
+  const replica = await TestReplica.filled();
+  await replica.restart("crash", () => replica.flip(fileOf(0), 15, 1));
+  await replica.scrub();
+  expect([replica.content(), replica.log.leaderEpochs]).toEqual([peer.content(), peer.log.leaderEpochs]);
+});
+
 test.each([8, 16])("the file at %i is shortened or removed while the log is open", async (base) => {
   const replica = await TestReplica.filled();
   replica.disk.open(fileOf(base), "append").truncate(pairBytes);
