@@ -77,9 +77,12 @@ export class FileDamage {
     const lost: Range | null =
       batch === undefined
         ? this.#lostWith(directory, folder, name)
-        : [batch.baseOffset, (harm === "flip" ? batch : batches.at(-1)!).endOffset];
+        : this.#lostFrom(directory, folder, [batch.baseOffset, (harm === "flip" ? batch : batches.at(-1)!).endOffset]);
     if (lost !== null && !this.#isElsewhere(directory, folder, lost)) return null;
-    if (field === "base offset" && staysInGap(directory, folder, lost!, bit + 8 * (batch!.position + 7 - position)))
+    if (
+      field === "base offset" &&
+      staysInGap(directory, folder, [batch!.baseOffset, batch!.endOffset], bit + 8 * (batch!.position + 7 - position))
+    )
       return null;
     applyHarm(directory, `${folder}/${name}`, harm, position, before[position]! ^ (1 << bit));
     const how = {
@@ -96,6 +99,12 @@ export class FileDamage {
   #lostWith(directory: DataDirectory, folder: string, name: string): Range | null {
     if (name === "partition.metadata") return [0, this.#endsOf(folder)[this.#directories.indexOf(directory)]!];
     return folder === metadataFolder && name.endsWith(".checkpoint") ? [0, Number.parseInt(name, 10)] : null;
+  }
+
+  /** After a crash, a log is cut at damage above its saved high watermark, as docs/durability.md says. */
+  #lostFrom(directory: DataDirectory, folder: string, [start, end]: Range): Range {
+    if (folder === metadataFolder || end <= savedHighWatermark(directory, folder)) return [start, end];
+    return [start, this.#endsOf(folder)[this.#directories.indexOf(directory)]!];
   }
 
   #endsOf(folder: string): number[] {
@@ -118,6 +127,14 @@ export class FileDamage {
   #pick<Item>(items: readonly Item[]): Item | undefined {
     return items[this.#below(Math.max(items.length, 1))];
   }
+}
+
+function savedHighWatermark(directory: DataDirectory, folder: string): number {
+  const name = "replication-offset-checkpoint";
+  if (!fileNames(directory, "").includes(name)) return 0;
+  const prefix = folder.replace(/-(\d+)$/, " $1 ");
+  const lines = readStored(directory, "", name).toString().split("\n");
+  return Number(lines.find((line) => line.startsWith(prefix))?.slice(prefix.length) ?? 0);
 }
 
 /** A batch that moves within a gap of a compacted log leaves a valid log, with the same records in the same order. */

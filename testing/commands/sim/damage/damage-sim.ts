@@ -19,6 +19,7 @@ const settings = {
   "log.retention.check.interval.ms": 1_000,
   "log.initial.task.delay.ms": 0,
   "log.segment.delete.delay.ms": 500,
+  "replica.high.watermark.checkpoint.interval.ms": 1_000,
   "blumfeld.unclean.recovery.wait.ms": 300_000,
   "blumfeld.log.scrub.interval.ms": scrubIntervalMs,
   "blumfeld.log.scrub.bytes.per.second": 2 ** 28,

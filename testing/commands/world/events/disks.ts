@@ -106,7 +106,7 @@ export const diskEvents: readonly WorldEvent[] = [
     await using admin = world.users.admin();
     const [start] = await admin.listOffsets([{ topic: ordersTopic, partition: 0, spec: "earliest" }]);
     // The loss of deleted records is none.
-    if (file.lost![1] <= start!.offset) return requireWhole(world, directory);
+    if (file.lost![0] < start!.offset) return requireWhole(world, directory);
     // A wrong leader epoch is repaired without a copy.
     await requireLosses(world, file.field === "leader epoch" ? [] : [file.folder]);
     await world.machine.site.stop();
