@@ -10,6 +10,7 @@ import { FileDisk } from "@blumfeld/host/disk";
 import { dataDirs, goldenPath, missingDataDirs } from "@blumfeld/testing/golden";
 import { manualTimers, plainBatch, quietLogger } from "@blumfeld/testing/support/log/fixtures.ts";
 import { type BlumRun, runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
+import { startBroker } from "blumfeld";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 
 let folder: string;
@@ -287,4 +288,19 @@ describe.skipIf(missingDataDirs)("on Apache Kafka's directories", () => {
     for (const type of ["OffsetCommit", "TransactionLog", "TopicRecord", "ShareSnapshot"])
       expect([...types]).toContain(type);
   });
+});
+
+test("lost committed metadata is damage, and the only controller starts from the repaired copy", async () => {
+  const [data, copy] = [join(folder, "data"), join(folder, "copy")];
+  const run = async (dataDirectory: string) => (await startBroker({ dataDirectory, port: 0 })).close();
+  await run(data);
+  expect((await fsck(data)).code).toBe(0);
+  const path = join(data, "__cluster_metadata-0", "00000000000000000000.log");
+  const earlier = readFileSync(path);
+  await run(data);
+  writeFileSync(path, earlier);
+  await expect(run(data)).rejects.toThrow("committed metadata");
+  const { findings } = await fsck(data, "--repair", "--copy-to", copy);
+  expect(findings).toContainEqual(expect.objectContaining({ problem: "the log lacks committed metadata" }));
+  await run(copy);
 });

@@ -87,7 +87,7 @@ export function checkDirectory(
     const isMetadata = parsed.topicPartition.topic === clusterMetadataTopic;
     const options = { hadCleanShutdown: hadCleanShutdown && !isMetadata, isGapless: isMetadata };
     const checked = checkPartition(disk, folder, own, options);
-    if (isMetadata) checkMetadata(disk, folder, own);
+    if (isMetadata) checkMetadata(disk, folder, checked.endOffset, own);
     partitions.push({ ...checked, name, folder, findings: own.list });
   }
   onProgress({ loaded: folders.length, total: folders.length });
@@ -188,7 +188,7 @@ function checkCheckpoints(
 }
 
 /** Checks snapshots and quorum-state, which only the metadata log has. */
-function checkMetadata(disk: Disk, folder: string, found: Findings): void {
+function checkMetadata(disk: Disk, folder: string, logEndOffset: number, found: Findings): void {
   for (const id of listSnapshots(disk, folder)) {
     const path = `${folder}/${snapshotFileName(id)}`;
     try {
@@ -203,6 +203,15 @@ function checkMetadata(disk: Disk, folder: string, found: Findings): void {
       found.add("damage", path, null, (error as Error).message, "the cluster's metadata as of this snapshot");
     }
   }
+  const loss = committedLoss(disk, folder, logEndOffset);
+  if (loss !== null)
+    found.add(
+      "damage",
+      folder,
+      null,
+      "the log lacks committed metadata",
+      `offsets ${loss.startOffset} to ${loss.endOffset - 1}`,
+    );
   if (readCommitMark(disk, folder) === "damaged")
     found.add(
       "damage",
@@ -214,4 +223,16 @@ function checkMetadata(disk: Disk, folder: string, found: Findings): void {
   const outcome = readQuorumState(disk, folder);
   if (outcome.kind === "damaged")
     found.add("damage", `${folder}/${quorumStateName}`, null, outcome.problem, "this node's vote and epoch");
+}
+
+/** The committed records that a metadata folder once had behind its present end; null if there are none. */
+export function committedLoss(
+  disk: Disk,
+  folder: string,
+  logEndOffset: number,
+): { readonly startOffset: number; readonly endOffset: number; readonly hasPeers: boolean } | null {
+  const mark = readCommitMark(disk, folder);
+  const startOffset = Math.max(logEndOffset, listSnapshots(disk, folder).at(-1)?.endOffset ?? 0);
+  if (typeof mark === "string" || mark.storedEnd <= startOffset) return null;
+  return { startOffset, endOffset: mark.storedEnd, hasPeers: mark.peerIds !== null };
 }

@@ -15,8 +15,9 @@ import {
   standaloneEnvironment,
 } from "@blumfeld/core/log";
 import { clusterMetadataTopic, topicPartitionKey } from "@blumfeld/core/model";
+import { commitMarkName } from "@blumfeld/core/quorum";
 import { systemClock, systemRandom } from "@blumfeld/host/process";
-import type { DirectoryCheck } from "./check-directory.ts";
+import { committedLoss, type DirectoryCheck } from "./check-directory.ts";
 
 export interface RepairedPartition {
   readonly name: string;
@@ -46,6 +47,9 @@ export function repairDirectory(disk: Disk, check: DirectoryCheck, logger: Logge
       },
     );
     log.close();
+    // The only controller would refuse to start. One with peers needs the mark, so that it votes with care.
+    if (committedLoss(disk, folder, log.logEndOffset)?.hasPeers === false)
+      disk.removeFile(`${folder}/${commitMarkName}`);
     repaired.push({ name, endOffset: log.logEndOffset, truncatedBytes: report.truncatedBytes });
   }
   const ends = new Map(check.partitions.map(({ endOffset, name }) => [name, endOffset]));
