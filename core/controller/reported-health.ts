@@ -30,11 +30,11 @@ export class ReportedHealth implements BrokerHealth {
     this.#options = options;
   }
 
-  onHeartbeat(brokerId: number, { damagedReplicas = [], sickDirectories, unreachableBrokers }: HealthReport): void {
-    this.#damaged.set(
-      brokerId,
-      new Set(damagedReplicas.map(({ partitionId, topicId }) => `${topicId} ${partitionId}`)),
-    );
+  /** Returns whether a replica may have been repaired: one is no longer named, or this is the first report. */
+  onHeartbeat(brokerId: number, { damagedReplicas = [], sickDirectories, unreachableBrokers }: HealthReport): boolean {
+    const before = this.#damaged.get(brokerId);
+    const damaged = new Set(damagedReplicas.map(({ partitionId, topicId }) => `${topicId} ${partitionId}`));
+    this.#damaged.set(brokerId, damaged);
     const troubles = this.#troubles.get(brokerId) ?? new Map();
     for (const [trouble, entry] of troubles) {
       entry.isCurrent = false;
@@ -45,6 +45,7 @@ export class ReportedHealth implements BrokerHealth {
       troubles.set(trouble, { reportedMs, isCurrent: true });
     if (troubles.size === 0) this.#troubles.delete(brokerId);
     else this.#troubles.set(brokerId, troubles);
+    return before === undefined || [...before].some((name) => !damaged.has(name));
   }
 
   isDirectorySick(brokerId: number, directory: Uuid, span: HealthSpan): boolean {
@@ -53,6 +54,10 @@ export class ReportedHealth implements BrokerHealth {
 
   isUnreachable(brokerId: number, from: number, span: HealthSpan): boolean {
     return this.#has(from, brokerId, span);
+  }
+
+  hasReported(brokerId: number): boolean {
+    return this.#damaged.has(brokerId);
   }
 
   isDamaged(brokerId: number, topicId: Uuid, partitionId: number): boolean {

@@ -16,6 +16,7 @@ import {
   type ReportedHealth,
   type ReportedLog,
   type ReportedLogs,
+  resumeReassignments,
 } from "@blumfeld/core/controller";
 import { type MetadataQuorum, NotLeader } from "@blumfeld/core/quorum";
 import type { ControllerOrigin } from "../../base/interfaces.ts";
@@ -131,7 +132,7 @@ export class BrokerWatch {
   onHealth(brokerId: number, report: HealthReport): number[] {
     const { controller, reportedHealth } = this.options;
     if (!controller.isActive) return [];
-    reportedHealth.onHeartbeat(brokerId, report);
+    if (reportedHealth.onHeartbeat(brokerId, report)) this.resume(brokerId);
     const { damagedReplicas = [], sickDirectories } = report;
     const isUnfit = sickDirectories.length > 0 || damagedReplicas.length > 0 || isDemoted(controller.image, brokerId);
     for (const suspect of [...(isUnfit ? [brokerId] : []), ...report.unreachableBrokers]) this.relieve(suspect, report);
@@ -170,6 +171,17 @@ export class BrokerWatch {
           logger.error({ brokerId, error: String(error) }, "cannot move leadership away from a broker");
         },
       );
+  }
+
+  private resume(brokerId: number): void {
+    const { controller, logger } = this.options;
+    controller
+      .execute((context) => resumeReassignments(context, brokerId))
+      .catch((error: unknown) => {
+        // The next controller does this at the broker's first heartbeat.
+        if (error instanceof NotLeader) return;
+        logger.error({ brokerId, error: String(error) }, "cannot complete the reassignments that waited for a repair");
+      });
   }
 
   private elect(logs: readonly ReportedLog[] | null): void {

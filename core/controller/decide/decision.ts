@@ -23,6 +23,7 @@ export type HealthSpan = "now" | "recently";
 export interface BrokerHealth {
   isDirectorySick(brokerId: number, directory: Uuid, span: HealthSpan): boolean;
   isUnreachable(brokerId: number, from: number, span: HealthSpan): boolean;
+  hasReported(brokerId: number): boolean;
   isDamaged(brokerId: number, topicId: Uuid, partitionId: number): boolean;
 }
 

@@ -14,12 +14,14 @@ import { type HealthReport, ReportedHealth } from "../reported-health.ts";
 import { supportedFeatures } from "./features-table.ts";
 import {
   alterPartition,
+  alterPartitionReassignments,
   balanceLeaders,
   type DecideContext,
   electAfterReports,
   fenceBroker,
   handOver,
   registerBroker,
+  resumeReassignments,
   unfenceBroker,
 } from "./index.ts";
 
@@ -92,7 +94,8 @@ const state = (): string => `leader ${partition().leader}, in sync ${partition()
 
 /** A heartbeat, after which the controller looks at every broker. */
 function report(brokerId: number, troubles: Partial<HealthReport>): string {
-  health.onHeartbeat(brokerId, { sickDirectories: [], unreachableBrokers: [], ...troubles });
+  if (health.onHeartbeat(brokerId, { sickDirectories: [], unreachableBrokers: [], ...troubles }))
+    apply(resumeReassignments(context, brokerId));
   for (const id of [1, 2, 3]) apply(handOver(context, id));
   return state();
 }
@@ -213,4 +216,32 @@ test.each([
   });
   apply(electAfterReports({ ...context, replicaReports: { reportOf } }, null));
   expect(partition().leader).toBe(leader);
+});
+
+function reassign(replicas: number[] | null): number | undefined {
+  const topics = [{ name: "t", partitions: [{ partitionIndex: 0, replicas }] }];
+  const decision = alterPartitionReassignments(context, { topics, allowReplicationFactorChange: true } as never);
+  apply(decision);
+  return decision.answer.responses![0]!.partitions![0]!.errorCode;
+}
+
+test.each(["the same", "a new"])(
+  "a reassignment to damaged replicas ends when %s controller hears of a repair",
+  (which) => {
+    for (const id of [2, 3]) report(id, damage);
+    reassign([2, 3]);
+    if (which === "a new") health.clear();
+    expect(report(1, {})).toBe("leader 1, in sync 1,2,3");
+    report(3, {});
+    expect(partition().replicas).toEqual([2, 3]);
+  },
+);
+
+test("a reassignment cannot be cancelled while only an added replica is sound", () => {
+  const value = { topicId, partitionId: 0, isr: [1, 2], addingReplicas: [2, 3] };
+  apply({ records: [{ type: "PartitionChangeRecord", version: 2, value }] });
+  report(1, damage);
+  expect(reassign(null)).toBe(ErrorCode.INVALID_REPLICA_ASSIGNMENT);
+  report(1, {});
+  expect([reassign(null), partition().replicas]).toEqual([ErrorCode.NONE, [1]]);
 });

@@ -63,6 +63,15 @@ export class TopicRules {
     return this.isUncleanAllowed;
   }
 
+  isDamaged(topic: TopicImage, partitionId: number, replica: number): boolean {
+    const { brokerHealth } = this.context;
+    if (brokerHealth?.hasReported(replica) !== false)
+      return brokerHealth?.isDamaged(replica, topic.id, partitionId) === true;
+    // A new controller has no reports yet. If a reassignment has nothing left to add, it may be waiting for a repair.
+    const { addingReplicas, isr, removingReplicas } = topic.partitions[partitionId]!;
+    return removingReplicas.length > 0 && addingReplicas.every((added) => isr.includes(added));
+  }
+
   change(topic: TopicImage, partitionId: number, change: Change): MetadataRecordInit | null {
     const { image } = this.context;
     this.of(topic);
@@ -79,6 +88,7 @@ export class TopicRules {
       waitsForReports: change.election === undefined,
       reportOf: replicaReports(this.context, topic, partitionId),
       unfitnessOf: (replica) => unfitness(this.context, topic, partitionId, replica),
+      isDamaged: (replica) => this.isDamaged(topic, partitionId, replica),
       ...change,
       mayLead: (replica) => mayLead(replica) && isOnline(replica),
       topicId: topic.id,
@@ -165,6 +175,16 @@ export function recordsWithBroker(context: DecideContext, broker: number): Metad
     context,
     (partition) => partition.leader === leaderNone,
     () => ({ mayLead }),
+  );
+}
+
+/** Completes the reassignments that have only waited for the repair of a replica on `broker`. */
+export function resumeReassignments(context: DecideContext, broker: number): Decision<void> {
+  const mayHaveWaited = ({ isr, leader, removingReplicas }: PartitionImage): boolean =>
+    removingReplicas.length > 0 && leader !== leaderNone && isr.includes(broker) && !removingReplicas.includes(broker);
+  return decisionOf(
+    undefined,
+    changesWhere(context, mayHaveWaited, () => ({})),
   );
 }
 
@@ -317,6 +337,13 @@ function cancelReassignment(
     return refusal(
       ErrorCode.INVALID_REPLICA_ASSIGNMENT,
       `The reassignment of ${topic.name}-${index} cannot be cancelled: none of the previous replicas is in sync.`,
+    );
+  }
+  const dropsCopy = isr.length > 0 && isr.length < partition.isr.length;
+  if (dropsCopy && isr.every((replica) => rules.isDamaged(topic, index, replica))) {
+    return refusal(
+      ErrorCode.INVALID_REPLICA_ASSIGNMENT,
+      `The reassignment of ${topic.name}-${index} cannot be cancelled: the previous replicas in sync are damaged. Wait for their repair.`,
     );
   }
   return rules.change(topic, index, {

@@ -32,6 +32,7 @@ export interface PartitionChangeInput {
   readonly mayLead: (replica: number) => boolean;
   /** Of the replicas that may lead, those with the lowest number are preferred. */
   readonly unfitnessOf: (replica: number) => number;
+  readonly isDamaged: (replica: number) => boolean;
   /** Returns the id of the log directory for a replica that is new to the partition. */
   readonly directoryOf: (replica: number) => Uuid;
   readonly targetIsr?: readonly number[];
@@ -71,7 +72,7 @@ export function partitionChange(input: PartitionChangeInput): MetadataRecordInit
     leaderRecoveryState: input.targetLeaderRecoveryState ?? partition.leaderRecoveryState,
     isUncleanElection: false,
   };
-  completeReassignment(target);
+  completeReassignment(input, target);
   collectEligible(input, target);
   elect(input, target);
   const value = changeRecord(input, target);
@@ -81,12 +82,14 @@ export function partitionChange(input: PartitionChangeInput): MetadataRecordInit
 }
 
 /** Ends the reassignment if every added replica is in sync: the removed replicas then leave the partition. */
-function completeReassignment(target: Targets): void {
+function completeReassignment({ isDamaged }: PartitionChangeInput, target: Targets): void {
   if (target.adding.length === 0 && target.removing.length === 0) return;
   const isr = target.isr.filter((replica) => !target.removing.includes(replica));
   const replicas = target.replicas.filter((replica) => !target.removing.includes(replica));
   if (isr.length === 0 || replicas.length === 0) return;
   if (!target.adding.every((replica) => isr.includes(replica))) return;
+  // A replica that leaves may have the last sound copy, even if it is damaged elsewhere.
+  if (target.removing.length > 0 && isr.every(isDamaged)) return;
   target.isr = isr;
   target.replicas = replicas;
   target.adding = [];
