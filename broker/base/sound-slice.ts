@@ -1,4 +1,5 @@
 // Reads batches from a local log for the parts of a broker that act on their content.
+import { DiskError } from "@blumfeld/core/base";
 import { DamagedSegment, type LogSlice, type PartitionLog, soundBytes } from "@blumfeld/core/log";
 import { wholeSizeAt } from "@blumfeld/core/model";
 
@@ -9,7 +10,11 @@ import { wholeSizeAt } from "@blumfeld/core/model";
 export async function readSoundSlice(log: PartitionLog, slice: LogSlice): Promise<Buffer> {
   const { file, firstBatchOffset, position, sizeBytes } = slice;
   const target = Buffer.allocUnsafe(sizeBytes);
-  const bytes = target.subarray(0, await file.readAsync(target, position));
+  const readBytes = await file.readAsync(target, position).catch(async (error: unknown) => {
+    if (error instanceof DiskError && error.code === "EIO") await log.suspect(firstBatchOffset);
+    throw error;
+  });
+  const bytes = target.subarray(0, readBytes);
   const count = soundBytes(log, slice, bytes);
   // The next read begins at the damage, and must find it recorded.
   if (wholeSizeAt(bytes, count) >= 0) await log.suspect(firstBatchOffset);

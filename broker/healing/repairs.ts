@@ -40,6 +40,7 @@ const causes: Readonly<Record<DamagedRange["cause"], string>> = {
   checksum: "a batch has a wrong checksum",
   order: "a batch does not continue the offsets of its neighbours",
   missing: "a segment file is too short or missing",
+  unreadable: "the device cannot read a sector",
 };
 
 const offsetsOf = ({ endOffset, startOffset }: OffsetRange): string => `offsets ${startOffset} to ${endOffset - 1}`;

@@ -187,7 +187,7 @@ export class LogLoader {
     if (this.truncatedBytes > 0 && state.cleanedOffset !== null)
       state.cleanedOffset = Math.min(state.cleanedOffset, state.active.baseOffset) as Offset;
     // A crash may have come between the last repair and this replay.
-    if (this.check.suspects.size > 0) state.clearBlindSpot();
+    state.clearBlindSpot();
     if (this.surveyed.size > 0) state.damage.publish();
     else state.damage.review();
     const report = { recoveredSegments: this.recoveredSegments, truncatedBytes: this.truncatedBytes };

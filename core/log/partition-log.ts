@@ -25,6 +25,7 @@ import type {
 } from "./base/outcomes.ts";
 import { encodePartitionMetadata, type LeaderEpochEntry } from "./files/checkpoint-files.ts";
 import { partitionFile } from "./files/file-names.ts";
+import { replayBlindSpot } from "./health/blind-spot.ts";
 import { checkSuspect } from "./health/segment-check.ts";
 import type { LogState } from "./log-state.ts";
 import { decodeSnapshot } from "./producers/producer-snapshot.ts";
@@ -390,6 +391,7 @@ export class PartitionLog {
     state.snapshotFloor = state.logStartOffset;
     if (earlier?.producers != null) state.writeSnapshot(earlier.producers, offset);
     state.snapshotFloor = offset;
+    state.damage.blindSpot = null;
     state.damage.review();
     state.writeEpochs();
   }
@@ -423,7 +425,9 @@ export class PartitionLog {
 
   /** Applies the retention settings. Throws DiskError if the disk fails. */
   deleteOldSegments(nowMs: number): SegmentDeletion[] {
-    return deleteOldSegments(this.state, nowMs, this.retentionActions());
+    const deletions = deleteOldSegments(this.state, nowMs, this.retentionActions());
+    if (this.damage.length === 0 && !this.hasPending && !this.isWriting) replayBlindSpot(this.state);
+    return deletions;
   }
 
   /** Deletes the oldest local segment if it is in remote storage; otherwise returns null. Throws DiskError if the disk fails. */

@@ -71,6 +71,7 @@ export function fillerBatches(state: LogState, hole: Hole, range: OffsetRange, o
 /** The producers whose marker a recovery may have missed in the hole. A hole of one batch tells by its size and header. */
 function mayHaveEnded(state: LogState, hole: Hole, open: readonly ProducerEntry[]): readonly ProducerEntry[] {
   if (hole.startOffset < state.damage.blindSpot!.offset) return [];
+  if (hole.cause === "unreadable") return open;
   const segment = state.segments[state.segmentIndexFor(hole.startOffset)]!;
   const { endPosition, position } = hole;
   const header = Buffer.alloc(batchHeaderBytes);

@@ -77,8 +77,10 @@ export class KnownDamage {
         cause,
       }))
       .filter(({ endOffset, startOffset }) => startOffset < endOffset);
-    if (ranges.length === 0) this.blindSpot = null;
-    this.save({ ranges, blindSpot: this.blindSpot });
+    // A truncation takes the blind spot with it. If the log's start has passed it, the producers still need their replay.
+    if (ranges.length === 0 && (this.blindSpot?.offset ?? 0) >= logStartOffset) this.blindSpot = null;
+    // A start reads the saved ranges, and an unreadable one would take the whole directory offline.
+    this.save({ ranges: ranges.filter(({ cause }) => cause !== "unreadable"), blindSpot: this.blindSpot });
     if (JSON.stringify(ranges) === JSON.stringify(before)) return;
     this.ranges = ranges;
     for (const range of ranges) {

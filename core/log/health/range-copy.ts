@@ -84,7 +84,8 @@ export class RangeCopy {
    */
   endsLikeHole(file: DiskFile): boolean {
     const { hole, lastHeader } = this;
-    if (lastHeader === null || !this.allowsGaps || hole.cause === "missing") return false;
+    if (lastHeader === null || !this.allowsGaps || hole.cause === "missing" || hole.cause === "unreadable")
+      return false;
     const position = hole.endPosition - batchSizeAt(lastHeader, 0);
     if (position < hole.position) return false;
     const header = Buffer.alloc(lastHeader.length);

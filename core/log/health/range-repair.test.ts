@@ -206,3 +206,60 @@ test.each([19, 70])("the gap behind a batch with a flip in byte %i needs no peer
   expect(await repairRange(replica.log, rangeOf(0, 9), [batches[0]!])).toMatchObject({ endOffset: 1 });
   expect(await repairRange(replica.log, rangeOf(1, 9), [batches[1]!])).toMatchObject({ endOffset: 9 });
 });
+
+test.each([
+  ["dc|da", [], 6],
+  ["dc|dadadc", [4], 10],
+  ["dc|dadcd", [], 6],
+])("in %s, a marker that a recovery has missed is deleted with its transaction", async (script, aborted, stable) => {
+  for (const next of ["retention", "stop", "crash"] as const) {
+    const replica = (await new TestReplica().start()).transact(script);
+    replica.append();
+    const { position } = replica.log.forCleaner.active.find(3)!;
+    await replica.restart("crash", () => replica.flip(fileOf(2), position + 65));
+    replica.log.deleteRecordsBefore(4 as Offset);
+    if (next === "retention") replica.log.deleteOldSegments(2000);
+    else await replica.restart(next);
+    expect([abortedOf(replica, 4), replica.log.lastStableOffset], next).toEqual([aborted, stable]);
+  }
+});
+
+test.each([
+  [0, "refused"],
+  [16, "repaired"],
+])("the missing segment %i of a compacted log is %s with a foreign copy", async (offset, kind) => {
+  const replica = await TestReplica.filled(compact);
+  replica.log.forCleaner.cleanedOffset = 16 as Offset;
+  await replica.restart("stop", () => replica.disk.removeFile(fileOf(offset)));
+  const outcome = await repairRange(replica.log, replica.log.damage[0]!, peer.batches(), { isForeign: true });
+  await replica.repairFrom(peer);
+  expect([outcome.kind, replica.ranges]).toEqual([kind, []]);
+});
+
+/** 200 batches in one segment, whose second and fourth sectors fail `failureCount` times in all. */
+async function withBadSectors(failureCount: number): Promise<TestReplica> {
+  const replica = await new TestReplica().start();
+  for (let index = 0; index < 200; index++) replica.append();
+  const { log: file } = replica.log.forCleaner.active;
+  let left = failureCount;
+  const readUncached = async (target: Buffer, position: number): Promise<number> => {
+    const isBad = [4096, 12_288].some((bad) => position < bad + 4096 && position + target.length > bad);
+    if (isBad && left-- > 0) throw new DiskError("EIO", file.path, "read");
+    return file.read(target, position);
+  };
+  Object.assign(file, { readUncached });
+  await replica.scrub();
+  return replica;
+}
+
+test("unreadable sectors are repaired, and a passing error is no damage", async () => {
+  const [replica, sound] = [await withBadSectors(Number.POSITIVE_INFINITY), await withBadSectors(2)];
+  expect([replica.log.damage.map(({ cause }) => cause), sound.ranges]).toEqual([["unreadable", "unreadable"], []]);
+  expect(replica.disk.status(fileOf(0, ".damage.deleted"))).toBeNull();
+  const rest = replica.ranges.slice(1);
+  await repairRange(replica.log, replica.log.damage[0]!, sound.batches());
+  await replica.restart("stop");
+  expect(replica.ranges).toEqual(rest);
+  await replica.repairFrom(sound);
+  expect(replica.content()).toBe(sound.content());
+});

@@ -1,10 +1,11 @@
 // Fills a hole: writes a new segment beside the damaged one, syncs it, and swaps it in as compaction does. Until then the
 // old bytes stay in use, and a crash leaves one of the two.
 import { batchIsControl, batchProducerId, type Offset } from "../../model/index.ts";
-import { halfSwapped, swapSegmentNow } from "../cleaner/segment-swap.ts";
+import { swapSegmentNow } from "../cleaner/segment-swap.ts";
 import type { PartitionLog } from "../partition-log.ts";
 import { type AbortedEntry, decodeAborted, encodeAborted } from "../segment/aborted-entries.ts";
 import { type Hole, isSuperfluous, type OffsetRange, soundSpans } from "../segment/holes.ts";
+import { replayBlindSpot } from "./blind-spot.ts";
 import { emptyBatches, fillerBatches } from "./filler-batches.ts";
 import { type BatchStream, RangeCopy, type RepairOptions, type RepairRefusal } from "./range-copy.ts";
 import { SegmentDraft } from "./segment-draft.ts";
@@ -48,12 +49,17 @@ export function repairRange(
     try {
       const first = await batches.next();
       if (copy.nextOffset === range.startOffset) return copy.refusal!;
-      const isCompacted = log.cleanedOffset !== null;
+      const mayRevive = options.isForeign === true && log.cleanedOffset !== null;
+      const isCut = hole.cause === "missing";
+      // A cut file has no size to compare with. But no tombstone is removed from the active segment.
+      if (mayRevive && isCut && hole.endOffset < pass.state.active.baseOffset)
+        throw new CopyRefused(
+          "its copy of a missing compacted range could bring deleted keys back; reassign this replica to have it copied whole",
+        );
       const fill = async (draft: SegmentDraft): Promise<number> => {
         for (let step = first; step.done !== true; step = await batches.next()) await draft.add(step.value);
-        const isCut = hole.cause === "missing";
         const holeBytes = hole.endPosition - hole.position;
-        if (options.isForeign === true && isCompacted && !isCut && copy.bytes > holeBytes)
+        if (mayRevive && !isCut && copy.bytes > holeBytes)
           throw new CopyRefused("the copy is less compacted than this replica, and could bring deleted keys back");
         if (copy.endsLikeHole(pass.segment.log)) copy.nextOffset = hole.endOffset;
         return copy.nextOffset;
@@ -134,11 +140,7 @@ export async function rewriteSegment(pass: SegmentPass, filling?: Filling): Prom
     state.damage.isRepairing = false;
   }
   swapSegmentNow(state, draft.segment, segment);
-  try {
-    state.clearBlindSpot();
-  } catch (error) {
-    throw halfSwapped(state, error);
-  }
+  replayBlindSpot(state);
   state.damage.publish();
 }
 

@@ -14,7 +14,8 @@ import { type AbortedEntry, decodeAborted } from "../segment/aborted-entries.ts"
 import type { ByteSpan, Hole } from "../segment/holes.ts";
 import { Segment, segmentBytesMax } from "../segment/segment.ts";
 import { soundPrefix } from "../segment/sound-prefix.ts";
-import { LogChanged, readUncached, type SegmentPass } from "./segment-pass.ts";
+import { SectorReader } from "./sector-reader.ts";
+import { LogChanged, type SegmentPass } from "./segment-pass.ts";
 import { mergeAborted, ProducerReplay, snapshotEntries } from "./transaction-check.ts";
 
 export class SegmentDraft {
@@ -23,6 +24,7 @@ export class SegmentDraft {
   replay: ProducerReplay;
   nextOffset: number;
   private readonly pass: SegmentPass;
+  private readonly sectors = new SectorReader();
   private readonly aborted: AbortedEntry[] = [];
 
   constructor(pass: SegmentPass) {
@@ -75,7 +77,8 @@ export class SegmentDraft {
     for (let at = hole.position; at < hole.endPosition; at += mebibyte)
       await this.write(await this.read(at, Math.min(mebibyte, hole.endPosition - at)));
     segment.sizeBytes = segment.writtenBytes;
-    segment.holes = [...segment.holes, { ...hole, position, endPosition: segment.sizeBytes }];
+    const cause = hole.cause === "unreadable" ? "checksum" : hole.cause;
+    segment.holes = [...segment.holes, { ...hole, cause, position, endPosition: segment.sizeBytes }];
     this.nextOffset = hole.endOffset;
     // Any transaction may have ended in the hole.
     this.replay = new ProducerReplay([]);
@@ -103,7 +106,7 @@ export class SegmentDraft {
   private async read(position: number, length: number): Promise<Buffer> {
     const target = Buffer.allocUnsafe(length);
     this.pass.checkStill();
-    return target.subarray(0, await readUncached({ file: this.pass.segment.log, target, position }));
+    return target.subarray(0, await this.sectors.read({ file: this.pass.segment.log, target, position }));
   }
 
   private async write(bytes: Buffer): Promise<void> {

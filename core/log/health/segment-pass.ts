@@ -3,9 +3,11 @@ import { DiskError } from "../../base/index.ts";
 import type { LogState } from "../log-state.ts";
 import type { PartitionLog } from "../partition-log.ts";
 import type { ProducerEntry } from "../producers/producer-row.ts";
+import type { Hole } from "../segment/holes.ts";
 import type { Segment } from "../segment/segment.ts";
 import { type PieceRead, readAsync } from "../segment/segment-reader.ts";
 import { type BatchVisitor, type Survey, surveySegment } from "../segment/segment-survey.ts";
+import { readUncached, SectorReader } from "./sector-reader.ts";
 import { ProducerReplay, snapshotEntries } from "./transaction-check.ts";
 
 /** Is awaited after each piece that was read. `batchCount`: the batches that were checked since the last call. */
@@ -14,9 +16,6 @@ export type ReadPace = (bytes: number, batchCount: number) => Promise<unknown>;
 export class LogChanged extends Error {
   override name = "LogChanged";
 }
-
-export const readUncached = ({ file, position, target }: PieceRead): Promise<number> =>
-  file.readUncached?.(target, position) ?? file.readAsync(target, position);
 
 export class SegmentPass {
   readonly log: PartitionLog;
@@ -78,10 +77,19 @@ export class SegmentPass {
       }
       this.checkStill();
     };
-    const survey = await readAsync(surveySegment(subject, onBatch), onRead, readUncached);
+    const sectors = new SectorReader();
+    // The quorum has its own repair for a metadata log that cannot be read.
+    const read = isGapless ? readUncached : (piece: PieceRead) => sectors.read(piece);
+    const survey = await readAsync(surveySegment(subject, onBatch), onRead, read);
     if (batchCount > 0) await this.pace?.(0, batchCount);
     this.checkStill();
-    return survey;
+    // If nothing can be read, the fault is probably not that of a sector.
+    if (survey.nextOffset === baseOffset && survey.holes.some((hole) => sectors.hasBadSector(hole)))
+      throw new DiskError("EIO", subject.file.path, "read");
+    const holes = survey.holes.map(
+      (hole): Hole => (sectors.hasBadSector(hole) ? { ...hole, cause: "unreadable" } : hole),
+    );
+    return { ...survey, holes };
   }
 
   /** The producers at the start of the segment, from the nearest sound snapshot and the batches behind it; null if a hole is in between. */

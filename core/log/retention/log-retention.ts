@@ -42,7 +42,7 @@ export function deleteOldSegments(state: LogState, nowMs: number, actions: Reten
     let surplus = totalBytes(state) - retentionBytes;
     deletions.push(
       ...deletePrefix(state, isLocal ? "local-retention-bytes" : "retention-bytes", actions, (segment, end) => {
-        if (surplus < segment.sizeBytes || (isLocal && end > state.tieredEndOffset)) return false;
+        if (surplus < segment.sizeBytes || (isLocal && end > evictableEnd(state))) return false;
         surplus -= segment.sizeBytes;
         return true;
       }),
@@ -51,18 +51,23 @@ export function deleteOldSegments(state: LogState, nowMs: number, actions: Reten
   if (retentionMs >= 0) {
     deletions.push(
       ...deletePrefix(state, isLocal ? "local-retention-ms" : "retention-ms", actions, (segment, end) => {
-        return isOld(segment) && (!isLocal || end <= state.tieredEndOffset);
+        return isOld(segment) && (!isLocal || end <= evictableEnd(state));
       }),
     );
   }
   return deletions;
 }
 
+/** The segments from a blind spot on stay on the disk, because their repair replays them. */
+function evictableEnd({ damage, tieredEndOffset }: LogState): number {
+  return Math.min(tieredEndOffset, damage.blindSpot?.offset ?? tieredEndOffset);
+}
+
 /** The oldest local segment, if it is in remote storage and may be deleted before local retention says so; otherwise null. */
 export function evictableSegment(state: LogState): Segment | null {
   const [first, next] = state.segments;
   if (!state.isTiered || state.config.remoteLogCopyDisable || next === undefined) return null;
-  return next.baseOffset <= state.tieredEndOffset && !state.waitingFloor.isBelow(next.baseOffset) ? first! : null;
+  return next.baseOffset <= evictableEnd(state) && !state.waitingFloor.isBelow(next.baseOffset) ? first! : null;
 }
 
 export function evictSegment(state: LogState, actions: RetentionActions): SegmentDeletion | null {

@@ -1,8 +1,11 @@
 // The parts of a segment's file that cannot be read, and the sound parts between them.
 import type { Offset } from "../../model/index.ts";
 
-/** "checksum": bytes are not an intact batch. "order": a batch's offsets do not fit its place. "missing": a file or its end is gone. */
-export type DamageCause = "checksum" | "order" | "missing";
+/**
+ * "checksum": bytes are not an intact batch. "order": a batch's offsets do not fit its place. "missing": a file or its end is gone.
+ * "unreadable": the device refuses to read a sector.
+ */
+export type DamageCause = "checksum" | "order" | "missing" | "unreadable";
 
 export interface OffsetRange {
   readonly startOffset: Offset;
