@@ -1,12 +1,14 @@
 // Tests that the broker's own readers neither act on a damaged batch nor pass over it, and continue after its repair.
+import { DiskError } from "@blumfeld/core/base";
 import { DamagedSegment, giveUpRange, type PartitionLog, repairRange } from "@blumfeld/core/log";
 import { iterateBatches, offsetOf, RecordBatchBuilder } from "@blumfeld/core/model";
 import { ErrorCode } from "@blumfeld/core/protocol";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { bucketWorld, LedPartition } from "../bucket/test-support/index.ts";
 import { CoordinatorShards } from "../coordinators/coordinator-shards.ts";
 import { walkLog } from "../delivery/log-walk.ts";
 import { FetchItem } from "../fetch/fetch-item.ts";
+import { nextRecord } from "../lag/next-record.ts";
 import { dropDamage } from "../share/damaged-records.ts";
 import { recordCopies } from "../share/dead-letter-copies.ts";
 
@@ -88,4 +90,27 @@ test.each([
   dropDamage(fetch, bucketWorld().parts.logger);
   const found = [...iterateBatches(fetch.records ?? Buffer.alloc(0))].map(({ baseOffset }) => baseOffset);
   expect([found, fetch.errorCode]).toEqual([offsets, errorCode]);
+});
+
+test("a coordinator logs a lasting disk error once, and loads less and less often", async () => {
+  const { logged, parts, time } = bucketWorld();
+  const log = damagedLog(0, 0, 0);
+  const { log: file } = log.forCleaner.segments[0]!;
+  const read = vi.spyOn(file, "readAsync").mockRejectedValue(new DiskError("EMFILE", file.path, "read"));
+  const shards = new CoordinatorShards(
+    { topic: "t", create: () => ({ decode: String, replay() {}, onLoaded() {} }) } as never,
+    { ...parts, logger: { ...parts.logger, error: parts.logger.warn }, partitions: { observe() {} } } as never,
+  );
+  shards.onLeader({ index: 0, name: "t-0", log } as never);
+  await time.advance(70_000);
+  expect([logged.length, read.mock.calls.length]).toEqual([1, 7]);
+  read.mockRestore();
+  await time.advance(30_000);
+  expect(shards.shardAt(0)!.currentState).toBe("active");
+});
+
+test("the lag is not taken from a damaged timestamp", async () => {
+  const log = damagedLog(1, 30, 8);
+  expect(await nextRecord(log, 0, 6)).toEqual({ offset: 0, timestampMs: 1000 });
+  await expect(nextRecord(log, 1, 6)).rejects.toThrow(DamagedSegment);
 });

@@ -32,6 +32,12 @@ import { loadShard } from "./shard-loader.ts";
 const dueTimersPerTurnMax = 500;
 /** How often a shard that could not be loaded looks whether its log has been repaired. */
 const reloadMs = 1000;
+const reloadMsMax = 30_000;
+
+interface LoadFailure {
+  readonly reason: string | null;
+  readonly waitMs: number;
+}
 
 export interface CoordinatorShardsParts {
   readonly partitions: PartitionManager;
@@ -140,6 +146,11 @@ export class CoordinatorShards<S extends Shard<Entry, Timer>, Entry, Timer> impl
   // --- leadership ------------------------------------------------------------------------------
 
   onLeader(partition: Partition): void {
+    this.load(partition, { reason: null, waitMs: reloadMs });
+  }
+
+  /** A failure that repeats is logged once, and tried again less and less often. */
+  private load(partition: Partition, last: LoadFailure): void {
     this.end(partition.index);
     const { clock, logger, timers } = this.parts;
     const undo = new UndoLog();
@@ -178,17 +189,23 @@ export class CoordinatorShards<S extends Shard<Entry, Timer>, Entry, Timer> impl
       const reason = error instanceof MalformedMessage ? error.message : String(error);
       const next =
         error instanceof DiskError ? "; its clients wait until the damage is repaired or another replica leads" : "";
-      logger.error({ partition: partition.name, err: error }, `the coordinator's log cannot be read: ${reason}${next}`);
-      if (error instanceof DiskError) this.reloadWhenSound(running);
+      const isRepeat = reason === last.reason;
+      if (!isRepeat)
+        logger.error(
+          { partition: partition.name, err: error },
+          `the coordinator's log cannot be read: ${reason}${next}`,
+        );
+      const waitMs = isRepeat ? Math.min(2 * last.waitMs, reloadMsMax) : reloadMs;
+      if (error instanceof DiskError) this.reloadWhenSound(running, { reason, waitMs });
     });
   }
 
   /** Loads from the beginning, because compaction may meanwhile remove tombstones of what has been loaded. */
-  private reloadWhenSound(running: Running<S, Entry, Timer>): void {
+  private reloadWhenSound(running: Running<S, Entry, Timer>, failure: LoadFailure): void {
     const { partition } = running;
-    running.reload = this.parts.timers.after(reloadMs, () => {
-      if (partition.log?.damage.length === 0) this.onLeader(partition);
-      else this.reloadWhenSound(running);
+    running.reload = this.parts.timers.after(failure.waitMs, () => {
+      if (partition.log?.damage.length === 0) this.load(partition, failure);
+      else this.reloadWhenSound(running, failure);
     });
   }
 

@@ -1,8 +1,8 @@
-// Finds the next record that a group will read, starting at its committed offset. For most batches the header is enough; otherwise one batch is read and
-// decompressed. Recently written headers are read synchronously, everything else on the thread pool.
+// Finds the next record that a group will read, starting at its committed offset. Its batch is read and checked, and decompressed only if the header is not
+// enough. Small pieces that were written recently are read synchronously, everything else on the thread pool.
 import { mebibyte } from "@blumfeld/core/base";
 import { batchRecordsBytesAsync, DecompressionProblem, storedBatch } from "@blumfeld/core/compression";
-import type { LogSlice, PartitionLog } from "@blumfeld/core/log";
+import { DamagedSegment, type LogSlice, type PartitionLog, soundBytes } from "@blumfeld/core/log";
 import {
   batchHeaderBytes,
   isOldMessage,
@@ -32,9 +32,18 @@ const decompressedBatchBytesMax = 64 * mebibyte;
 
 /**
  * Finds the first record that a consumer would get if it started at offset `from`. Searches only below offset `end`. Null if there are only transaction
- * markers, or nothing. Throws DiskError if the log cannot be read.
+ * markers, or nothing. Throws DiskError if the log cannot be read, or the batch is damaged.
  */
 export async function nextRecord(log: PartitionLog, from: number, end: number): Promise<NextRecord | null> {
+  const found = await uncheckedNextRecord(log, from, end);
+  const offset = offsetOf(found?.offset ?? from);
+  const slice = log.read(offset, { bytesMax: 1, upTo: offsetOf(end), minOneBatch: true });
+  if (slice.kind === "slice" && soundBytes(log, slice, await readSlice(slice, slice.sizeBytes)) === 0)
+    throw new DamagedSegment(slice.file.path, slice.position, offset);
+  return found;
+}
+
+async function uncheckedNextRecord(log: PartitionLog, from: number, end: number): Promise<NextRecord | null> {
   let offset = Math.max(from, log.logStartOffset);
   let markerCount = 0;
   while (offset < end) {
