@@ -58,6 +58,8 @@ export async function applyDeclaredUsers(
       );
     if (failed.length > 0) return;
   }
+  for (const user of new Set(deletions.map(({ name }) => name)))
+    logger.warn({ user }, `the SCRAM login of ${user} was deleted, because this node's declared users lack it`);
   await node.catchUp();
   writeSnapshotNow(disk, directory, head, firstAccessRecords({ users }, random), fileName);
 }

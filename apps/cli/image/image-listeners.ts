@@ -59,14 +59,16 @@ export function removeZooKeeper(pairs: Pairs): string | null {
 }
 
 /**
- * Refuses the first brokers of a numbered series, each of which would become a cluster of its own. Single brokers are
+ * Refuses new brokers of a numbered series on weaker signs, since each would become its own cluster. Single brokers are
  * often called kafka1, and sometimes kafka0 or kafka-1; those say that one replica of the groups' offsets is enough.
  */
 export function refuseFirstOfSeveral(pairs: Pairs, environment: CliIo["environment"]): void {
   const isSet = (name: string): boolean => Boolean(environment[`KAFKA_${name}`] || environment[`KAFKA_CFG_${name}`]);
   if (!isSet("ZOOKEEPER_CONNECT")) return;
   const first = isSet("OFFSETS_TOPIC_REPLICATION_FACTOR") ? /^[a-z_-]+[_-]0+(\.|$)/i : /^[a-z_-]+(0+|[_-]0*1)(\.|$)/i;
-  const host = advertisedHosts(pairs).find((each) => first.test(each));
+  const host = advertisedHosts(pairs).find(
+    (each) => first.test(each) || isLaterBroker(each.split(".")[0]!, pairs, [-1, 0, 1]),
+  );
   if (host !== undefined) throw severalBrokers(signOfHost(host), pairs);
 }
 
@@ -86,13 +88,15 @@ function severalBrokers(sign: string, pairs: Pairs): CliFailure {
 function signOfSeveralBrokers(pairs: Pairs): string | null {
   const replicated = [...pairs].find(([name, value]) => name.endsWith(".replication.factor") && Number(value) > 1);
   if (replicated !== undefined) return `${replicated.join("=")} needs several brokers`;
-  // The second broker of a file is usually called kafka2 or kafka-2, and has the id 2, or 1 if the ids begin at 0.
-  const id = Number(pairs.get("node.id") ?? pairs.get("broker.id") ?? -1);
-  const numbered = advertisedHosts(pairs).find((host) => {
-    const number = Number(/^[a-z_-]+(\d+)(\.|$)/i.exec(host)?.[1]);
-    return number > 1 && [-1, number, number - 1, number + 1].includes(id);
-  });
+  const numbered = advertisedHosts(pairs).find((host) => isLaterBroker(host, pairs, [-1, 0]));
   return numbered === undefined ? null : signOfHost(numbered);
+}
+
+/** The second broker of a file is usually called kafka2 or kafka-2. Its id differs from that number by one of `shifts`. */
+function isLaterBroker(host: string, pairs: Pairs, shifts: readonly number[]): boolean {
+  const id = Number(pairs.get("node.id") ?? pairs.get("broker.id") ?? -1);
+  const number = Number(/^[a-z_-]+(\d+)$/i.exec(host)?.[1]);
+  return number > 1 && (id === -1 || shifts.includes(id - number));
 }
 
 /** The lines of a compose file that make the first broker the controller of all. */

@@ -158,6 +158,6 @@ test("a numbered broker starts if it shows that it is alone, or has run before",
     prepare({ ...ofZooKeeper("kafka-1"), ...single });
     prepare({ ...ofZooKeeper("kafka-0"), ...broker });
     const { dataDirectory } = prepare({ KAFKA_ADVERTISED_LISTENERS: "PLAINTEXT://kafka-0:9092", CLUSTER_ID: "id" });
-    prepare(ofZooKeeper("kafka-0"), { dataDirectory });
+    for (const host of ["kafka-0", "kafka-2.brokers"]) prepare(ofZooKeeper(host), { dataDirectory });
   }).not.toThrow();
 });
