@@ -83,6 +83,7 @@ function brokerWith(folder: string, changes: Partial<PlannedTopic> = {}, isContr
     disk,
     image,
     errors,
+    apply,
     start: () => adoptPendingFolders(node, { disk, random, logger, timers: systemTimers }),
     folders: () => findFolders(disk, ["/data"]).map(({ name }) => name),
     adoptOnBroker3(partitionIndex: number, other = {}): void {
@@ -119,6 +120,18 @@ test("a copy of a partition that the cluster has continued is put aside", async 
   expect(image.topics.get("t")!.partitions[1]).toMatchObject({ isr: [3], leaderEpoch: 20 });
   expect(image.configs.broker("").has("blumfeld.producer.id.min")).toBe(false);
   expect(folders()).toEqual([expect.stringMatching(/^t-1.*-stray$/)]);
+});
+
+test.each([
+  [3, /-stray$/],
+  [1, /^t-1$/],
+])("a copy that is still listed as in sync, with the leader %i, becomes %s", async (leader, name) => {
+  const { adoptOnBroker3, apply, folders, start } = brokerWith("t-1");
+  adoptOnBroker3(1);
+  const value = { topicId: topic.topicId, partitionId: 1, leader, isr: [3, 1] };
+  apply([{ type: "PartitionChangeRecord", version: 0, value }]);
+  await start();
+  expect(folders()).toEqual([expect.stringMatching(name)]);
 });
 
 test("a topic whose name is taken gets another one and keeps its start offset, wherever the power fails", async () => {

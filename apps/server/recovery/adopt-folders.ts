@@ -99,8 +99,10 @@ function located(
 /** Two histories may have used one leader epoch for different records, so following a leader would not show that they differ. */
 function mayKeep(partition: PartitionFields | undefined, nodeId: number): boolean {
   if (partition?.replicas.includes(nodeId) !== true) return false;
+  // The node may still be listed as in sync or eligible, although another one has been leading without it.
+  if (partition.leader !== leaderNone) return partition.leader === nodeId;
   const trusted = [...partition.isr, ...partition.elr];
-  return trusted.includes(nodeId) || (partition.leader === leaderNone && trusted.length === 0);
+  return trusted.includes(nodeId) || trusted.length === 0;
 }
 
 async function offer(

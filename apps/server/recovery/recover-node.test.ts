@@ -2,8 +2,9 @@
 import { seededRandom, type Uuid } from "@blumfeld/core/base";
 import { bootstrapRecords, formatStorage } from "@blumfeld/core/controller";
 import { encodePartitionMetadata, offsetFileName } from "@blumfeld/core/log";
-import { RecordBatchBuilder } from "@blumfeld/core/model";
+import { crc32c, RecordBatchBuilder } from "@blumfeld/core/model";
 import { encodeMetadataRecord, type MetadataRecordInit } from "@blumfeld/core/protocol";
+import { newLineage } from "@blumfeld/core/quorum";
 import { silentLogger } from "@blumfeld/host/logging";
 import { FaultyDisk } from "@blumfeld/host/simulated";
 import { expect, test } from "vitest";
@@ -262,4 +263,14 @@ test.each([
   for (const name of names) disk.writeFileAtomic(`/data/${name}`, Buffer.from("x"));
   recover();
   expect(names.filter((name) => disk.status(`/data/${name}`) !== null)).toEqual(remaining);
+});
+
+test("the plan names committed metadata that is missing behind the last batch", () => {
+  const { disk, recover } = nodeWith();
+  const losses = () => recover({ isConfirmed: false }).losses.join();
+  expect(losses()).not.toContain("earlier values");
+  const lineage = newLineage({ endOffset: 100, epoch: 4 }, seededRandom(1), 0).toString("base64");
+  const mark = Buffer.from(JSON.stringify({ lineage }));
+  disk.writeFileAtomic(`${live}/quorum-committed`, Buffer.from(`${mark}\n${crc32c(mark)}\n`));
+  expect(losses()).toMatch(new RegExp(`earlier values.*from offset ${records.length} to 99 `));
 });

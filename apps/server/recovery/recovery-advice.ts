@@ -56,6 +56,9 @@ export function lossesOf(
       "This node's part in partitions that the cluster has continued. It copies them again, and keeps its own as stray folders.",
     unset.length > 0 &&
       `The settings of ${unset.map(({ name }) => name).join(", ")}, and any partitions above those listed. Retention is off until you set it.`,
+    mode === "rebuild" &&
+      stored.seenOffset > stored.endOffset &&
+      "Settings return to their earlier values, so a retention that was raised since may delete records at the start. Copy the directories first.",
     ...stored.problems.map((problem) => `Damaged metadata: ${problem}.`),
   ]);
 }

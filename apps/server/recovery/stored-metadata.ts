@@ -7,6 +7,7 @@ import { scanSegment } from "@blumfeld/core/log/inspect";
 import {
   listSnapshots,
   type MetadataBatch,
+  readCommitMark,
   readMetadataBatches,
   readQuorumState,
   readSnapshot,
@@ -43,6 +44,9 @@ export class StoredMetadata {
       const nextOffset = fileNameOffset(names[index + 1] ?? "") ?? Number.POSITIVE_INFINITY;
       if (nextOffset > this.endOffset) this.#replaySegment(disk, `${folder}/${name}`);
     }
+    // A log that ends between two batches looks whole.
+    const mark = readCommitMark(disk, folder);
+    if (typeof mark !== "string") this.seenOffset = Math.max(this.seenOffset, mark.lineage.committedEnd);
     if (this.seenOffset > this.endOffset)
       this.problems.push(`the records from offset ${this.endOffset} to ${this.seenOffset - 1} cannot be used`);
   }

@@ -75,8 +75,9 @@ describe("a start", () => {
     quorum.options = { staticVoters: null, hasPartitions: true, bootstrapServers };
     await quorum.start(two);
     expect(quorum.leader?.id).toBeUndefined();
+    expect(two.quorum!.damage).toMatchObject([{ state: "waiting" }]);
     await quorum.pass(35_000);
-    expect(two.names).toEqual(all);
+    expect([two.names, two.quorum!.damage]).toEqual([all, []]);
   });
 
   test("of three voters with damage in three places makes all whole", async () => {

@@ -48,7 +48,8 @@ export class MetadataHealer {
   get damage(): MetadataDamage[] {
     const { core, lostAtStart, open, repaired } = this;
     const found = [...repaired, ...open.values()];
-    return lostAtStart === null
+    // A folder without any metadata, as after `blum cluster recover --join`, says nothing against the disk.
+    return lostAtStart === null || (lostAtStart.endOffset === 0 && !core.isIncomplete)
       ? found
       : [{ ...lostAtStart, state: core.isIncomplete ? "waiting" : "repaired" }, ...found];
   }
