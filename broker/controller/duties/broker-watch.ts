@@ -175,6 +175,8 @@ export class BrokerWatch {
 
   private resume(brokerId: number): void {
     const { controller, logger } = this.options;
+    const topics = [...controller.image.topics.byName.values()];
+    if (!topics.some(({ partitions }) => partitions.some(({ isReassigning }) => isReassigning))) return;
     controller
       .execute((context) => resumeReassignments(context, brokerId))
       .catch((error: unknown) => {
