@@ -386,3 +386,19 @@ test("the permission to read allows a complaint, and nothing else", async () => 
   authorize.mockReturnValue(false);
   expect(await complain(0)).toBe(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
 });
+
+test.each([
+  [[1], [{ state: "given-up", startOffset: 0n, endOffset: 12n }]],
+  [[1, 2], []],
+])("a missing folder of the replicas %j is a loss only without a peer", async (replicas, ranges) => {
+  await start(replicas);
+  const { path } = cluster.log(1, "t");
+  cluster.kill(1);
+  const { disk, logManager, stopped } = cluster.node(1);
+  await stopped;
+  await logManager.close({ brokerEpoch: 1 });
+  disk.rename(path, "/away");
+  disk.syncDirectory("/data0");
+  await cluster.restart(1);
+  expect((await report(1)).ranges).toMatchObject(ranges);
+});

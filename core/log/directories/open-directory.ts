@@ -124,15 +124,15 @@ export class DirectoryOpening {
 
   /** Call this when all directories are open, because an operator may have moved a folder to another one. */
   reportMissingFolders(): void {
-    for (const [key, { stop }] of this.inventory)
+    for (const [key, { endOffset, stop, topicId }] of this.inventory)
       if (stop !== undefined && !this.directory.isOffline && !this.parts.found.has(key))
-        this.noteShort(key, "its folder is missing");
+        this.noteShort(key, "its folder is missing", { topicId, startOffset: stop.logStartOffset, endOffset });
   }
 
-  private noteShort(partition: TopicPartitionKey, reason: string): void {
+  private noteShort(partition: TopicPartitionKey, reason: string, missing?: LogTrouble["missing"]): void {
     const { directory, parts } = this;
     directory.previousBrokerEpoch = -1;
-    parts.onShortLog({ topicPartition: parseTopicPartition(partition)!, directory: directory.path, reason });
+    parts.onShortLog({ topicPartition: parseTopicPartition(partition)!, directory: directory.path, reason, missing });
     const next = "the broker registers as after a crash, and copies the records from another replica if there is one";
     parts.options.logger.error(
       { partition, directory: directory.path },
