@@ -298,7 +298,7 @@ export class FetchEntry {
   private cutAt(log: PartitionLog, offset: number): void {
     this.onDisk(() => {
       rareBranch("sim-cluster", "a replica truncates its log");
-      log.truncateTo(offset as Offset);
+      log.truncateToLastBatch(offset as Offset);
       afterTruncation(this.position, log);
       if (log.isTruncationUnsynced) this.settleTruncation(log);
     });

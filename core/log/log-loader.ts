@@ -414,6 +414,7 @@ export class LogLoader {
       gap !== null &&
       segment === state.active &&
       state.config.follows === "" &&
+      !state.config.cleanupPolicy.compact &&
       this.options.cleanedOffset === undefined
     ) {
       const gaplessEnd = endOffset - (gap.endOffset - gap.nextOffset);
@@ -423,7 +424,7 @@ export class LogLoader {
     }
     const isKept = !isUnsure && !isSuperseded && segment !== state.active;
     if (gap !== null && order.isGapWrong && !isKept) return yield* this.recoverBefore(segment, end, gap, isUnsure);
-    if (gap !== null && gap.position < segment.sizeBytes)
+    if (gap !== null && gap.position < segment.sizeBytes && !state.config.cleanupPolicy.compact)
       state.environment.logger.warn(
         { path: segment.log.path, position: gap.position, offset: gap.nextOffset },
         "offsets are missing here. This is correct only if the topic was compacted at some time; otherwise records are lost",

@@ -68,6 +68,23 @@ test("after a crash, the first batch of an epoch gets that epoch back", async ()
   expect([replica.content(), replica.log.leaderEpochs]).toEqual([peer.content(), peer.log.leaderEpochs]);
 });
 
+test("after a crash, a compacted log does not end with a batch whose successor contradicts its offset", async () => {
+  const replica = await TestReplica.filled(compact);
+  replica.log.release();
+  replica.flip(fileOf(16), pairBytes + 7, 6);
+  await replica.start();
+  expect(replica.log.logEndOffset).toBe(18);
+});
+
+test("a follower that gives up a last batch with too high an offset continues where that batch belonged", async () => {
+  const replica = await TestReplica.filled(compact);
+  replica.log.release();
+  replica.flip(fileOf(16), 3 * pairBytes + 7, 6);
+  await replica.start();
+  replica.log.truncateToLastBatch(30 as Offset);
+  expect(replica.log.logEndOffset).toBe(22);
+});
+
 test.each([8, 16])("the file at %i is shortened or removed while the log is open", async (base) => {
   const replica = await TestReplica.filled();
   replica.disk.open(fileOf(base), "append").truncate(pairBytes);

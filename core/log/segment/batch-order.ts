@@ -21,9 +21,7 @@ export function firstOffsetOf(head: Buffer, at: number, nextOffset: number): num
 }
 
 export class BatchOrder {
-  /**
-   * The latest gap in the offsets, or null if there is none. Only recorded if `gaps` is "doubtful", that is, if a gap may come from compaction or from damage.
-   */
+  /** The latest gap in the offsets, or null if there is none. */
   gap: OffsetGap | null = null;
   /**
    * True if a later batch has one of the offsets that are missing in `gap`. The batch directly after the gap is then the one in the wrong place. For example,
@@ -62,7 +60,7 @@ export class BatchOrder {
       // does not cover.
       const isOlder = leaderEpoch >= 0 && leaderEpoch < this.leaderEpoch;
       if (isOlder || gaps === "impossible") return false;
-      if (gaps === "doubtful") this.gap = { nextOffset, endOffset: baseOffset, position };
+      this.gap = { nextOffset, endOffset: baseOffset, position };
     }
     this.leaderEpoch = Math.max(this.leaderEpoch, leaderEpoch);
     this.nextOffset = lastOffset + 1;
