@@ -1,5 +1,6 @@
 // Damages the files of a whole cluster, on simulated or real disks, but never the last sound copy of a record. Use one
 // instance for one moment, at which no file is damaged yet and no node writes.
+import { isCompactedFolder } from "./account-book.ts";
 import {
   type DataDirectory,
   fieldAt,
@@ -72,6 +73,7 @@ export class FileDamage {
     // No checksum shows a flip in these bytes, or a cut between two batches.
     if (batch !== undefined && this.#below(3) === 0)
       position = batch.position + (harm === "flip" ? this.#below(uncheckedBytes) : 0);
+    if (harm === "shorten" && position === batch?.position && passesForCompaction(directory, folder)) position++;
     const bit = this.#below(8);
     const field = harm === "flip" && batch !== undefined ? fieldAt(position - batch.position) : null;
     const lost: Range | null =
@@ -127,6 +129,11 @@ export class FileDamage {
   #pick<Item>(items: readonly Item[]): Item | undefined {
     return items[this.#below(Math.max(items.length, 1))];
   }
+}
+
+/** Whether a start may take a cut between two batches for the work of compaction, as docs/durability.md says. */
+function passesForCompaction(directory: DataDirectory, folder: string): boolean {
+  return isCompactedFolder(folder) && !fileNames(directory, "").includes(".kafka_cleanshutdown");
 }
 
 function savedHighWatermark(directory: DataDirectory, folder: string): number {

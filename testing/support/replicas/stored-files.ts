@@ -99,6 +99,8 @@ export function flawOf(directory: DataDirectory, folder: string, isCompacted: bo
     (name) => folder !== metadataFolder || /\.(log|checkpoint)$/.test(name),
   );
   const read = (name: string) => (names.includes(name) ? readStored(directory, folder, name) : Buffer.alloc(0));
+  // The metadata log begins at its oldest snapshot. Earlier bytes may stay in a segment, but nothing reads them.
+  const startOffset = Number.parseInt(names.find((name) => name.endsWith(".checkpoint")) ?? "0", 10);
   let last: StoredBatch | undefined;
 
   function segmentFlaw(name: string): string | null {
@@ -118,7 +120,7 @@ export function flawOf(directory: DataDirectory, folder: string, isCompacted: bo
   }
 
   function fileFlaw(name: string): string | null {
-    if (isSegment(name)) return segmentFlaw(name);
+    if (isSegment(name)) return Number.parseInt(name, 10) < startOffset ? null : segmentFlaw(name);
     if (name.endsWith(".checkpoint")) return restFlaw(read(name), storedBatches(read(name)));
     return name.endsWith(".snapshot") && !hasChecksumAt(read(name), 2) ? "has a wrong checksum" : null;
   }
