@@ -1,7 +1,7 @@
 // One partition that this broker follows: its fetch position, and how the leader's answers change its log. The requests to the leader are sent by
 // `replica-fetcher.ts`.
 import { backoffMs, DiskError, type Logger, rareBranch } from "@blumfeld/core/base";
-import type { PartitionLog } from "@blumfeld/core/log";
+import { type PartitionLog, truncateToLastBatch } from "@blumfeld/core/log";
 import { batchBaseOffset, isOldMessage, type Offset, storedNextOffset, wholeSizeAt } from "@blumfeld/core/model";
 import { ErrorCode, errorOf, type FetchResponsePartitionData } from "@blumfeld/core/protocol";
 import {
@@ -298,7 +298,7 @@ export class FetchEntry {
   private cutAt(log: PartitionLog, offset: number): void {
     this.onDisk(() => {
       rareBranch("sim-cluster", "a replica truncates its log");
-      log.truncateToLastBatch(offset as Offset);
+      truncateToLastBatch(log, offset as Offset);
       afterTruncation(this.position, log);
       if (log.isTruncationUnsynced) this.settleTruncation(log);
     });

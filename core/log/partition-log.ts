@@ -371,16 +371,6 @@ export class PartitionLog {
   }
 
   /**
-   * Like `truncateTo`, but leaves no gap at the log's end. The gap may come from a damaged offset in a removed batch, and a
-   * follower that continued behind it would miss records.
-   */
-  truncateToLastBatch(offset: Offset): void {
-    if (!this.truncateTo(offset) || this.state.active.holes.length > 0) return;
-    const end = Math.max(this.state.active.readNextOffset(), this.logStartOffset) as Offset;
-    if (end < offset) this.truncateTo(end);
-  }
-
-  /**
    * Deletes all records; the empty log continues at `offset`. If remote storage has earlier records (`earlier`), the log start offset, leader epochs and
    * producers are taken from there. Throws DiskError if the disk fails.
    */

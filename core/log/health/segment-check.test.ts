@@ -2,7 +2,7 @@ import { fileOf, pairBytes, TestReplica } from "@blumfeld/testing/support/log/da
 import { batchOf, plainBatch, topicPartition } from "@blumfeld/testing/support/log/fixtures.ts";
 import { expect, test } from "vitest";
 import type { Offset } from "../../model/index.ts";
-import { checkSegment, DamagedSegment, type LogSlice, soundBytes, soundPrefix } from "../index.ts";
+import { checkSegment, DamagedSegment, type LogSlice, soundBytes, soundPrefix, truncateToLastBatch } from "../index.ts";
 
 const peer = await TestReplica.filled();
 const compact = { cleanupPolicy: { compact: true, delete: false } };
@@ -81,7 +81,7 @@ test("a follower that gives up a last batch with too high an offset continues wh
   replica.log.release();
   replica.flip(fileOf(16), 3 * pairBytes + 7, 6);
   await replica.start();
-  replica.log.truncateToLastBatch(30 as Offset);
+  truncateToLastBatch(replica.log, 30 as Offset);
   expect(replica.log.logEndOffset).toBe(22);
 });
 
