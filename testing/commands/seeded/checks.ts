@@ -61,7 +61,7 @@ export const seededChecks: readonly SeededCheck[] = [
     words: "sim damage",
     runSeed: ["sim/damage/damage-sim", "runDamageSeed"],
     folders: ["core/log", "core/quorum", "broker/healing"],
-    ciSeeds: 8,
+    ciSeeds: 9,
     longSeeds: 300,
   },
   {

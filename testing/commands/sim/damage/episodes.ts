@@ -130,6 +130,15 @@ export const episodes = {
     if (stage.world.chance(0.3)) await perhapsRestart(stage);
   },
 
+  async "a copy is interrupted"(stage) {
+    await stage.takeDown(stage.nodes, true);
+    stage.damage(stage.nodes, (damage, directories) => {
+      const directory = stage.world.pick(directories)!;
+      for (const folder of logFolders(directory)) damage.inflict(directory, folder, "shorten", /\.log$/);
+    });
+    await stage.startAll();
+  },
+
   async "a new disk copies damaged ones"(stage) {
     const [renewed, ...others] = stage.shuffledNodes();
     await stage.untilMetadataIsEverywhere();

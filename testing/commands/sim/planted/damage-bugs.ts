@@ -73,6 +73,7 @@ export const damageBugs: readonly ClusterBug[] = [
   {
     name: "clean-stop-is-believed",
     what: "a start does not compare the files with what the clean stop has recorded",
+    history: historyOf("a copy is interrupted"),
     plant: () => replaceMethod(StartCheck, "compareWithStop", doNothing),
   },
   {
