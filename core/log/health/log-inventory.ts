@@ -14,6 +14,8 @@ export interface LogInventory {
   readonly segments: readonly ListedSegment[];
   /** Where the last listed segment ends. */
   readonly endOffset: Offset;
+  /** While the broker runs: the listed segments that have a transaction index. */
+  readonly withAborted?: readonly Offset[];
   /** Only after a clean stop, whose list of segments is complete and current. */
   readonly stop?: {
     readonly logStartOffset: Offset;
@@ -43,8 +45,10 @@ export function stoppedInventory(state: LogState): LogInventory | null {
 export function runningInventory(state: LogState): LogInventory | null {
   const count = state.segmentIndexFor(Math.min(state.recoveryPoint, state.highWatermark));
   if (count <= 0 || state.config.cleanupPolicy.compact) return null;
-  const segments = state.segments.slice(0, count).map((one): ListedSegment => [one.baseOffset, one.writtenBytes]);
-  return { topicId: state.topicId, segments, endOffset: state.segments[count]!.baseOffset };
+  const closed = state.segments.slice(0, count);
+  const withAborted = closed.filter(({ indexes }) => indexes.mayHaveAborted).map(({ baseOffset }) => baseOffset);
+  const segments = closed.map((one): ListedSegment => [one.baseOffset, one.writtenBytes]);
+  return { topicId: state.topicId, segments, withAborted, endOffset: state.segments[count]!.baseOffset };
 }
 
 /** Whether the folder has records that the inventory does not know, because somebody has replaced its files. */

@@ -263,3 +263,14 @@ test("unreadable sectors are repaired, and a passing error is no damage", async 
   await replica.repairFrom(sound);
   expect(replica.content()).toBe(sound.content());
 });
+
+test.each([8, 16])("the segment %i is repaired if it is cut while the log is open", async (offset) => {
+  for (const sizeBytes of [0, 30, pairBytes, pairBytes + 5, pairBytes + 30, 2 * pairBytes + 70]) {
+    const replica = await TestReplica.filled();
+    replica.disk.open(fileOf(offset), "append").truncate(sizeBytes);
+    await replica.scrub();
+    expect(replica.ranges).toEqual([[offset + 2 * Math.floor(sizeBytes / pairBytes), offset + 8]]);
+    await replica.repairFrom(peer);
+    expect(replica.content()).toBe(peer.content());
+  }
+});

@@ -158,3 +158,13 @@ test("a torn end shows that the unsynced damage before it comes from a power fai
   });
   expect([replica.log.logEndOffset, replica.ranges]).toEqual([16, []]);
 });
+
+test.each(["dcdadc", "dcda|dc"])(
+  "a transaction index of %s that is missing after a crash is rebuilt",
+  async (script) => {
+    const replica = (await new TestReplica().start()).transact(script);
+    await replica.restart("stop");
+    await replica.restart("crash", () => replica.disk.removeFile(fileOf(0, ".txnindex")));
+    expect(replica.log.abortedTransactions(0 as Offset, 6 as Offset)).toMatchObject([{ firstOffset: 2 }]);
+  },
+);

@@ -158,6 +158,10 @@ export class StartCheck {
       this.noteShortened(
         shortSegments(this.state, inventory, from, upTo).filter((offset) => !this.isBeingDeleted(offset)),
       );
+    for (const offset of inventory?.withAborted ?? []) {
+      const segment = this.state.segments[this.state.segmentIndexFor(offset)];
+      if (segment?.baseOffset === offset && !segment.indexes.mayHaveAborted) this.misindexed.push(segment);
+    }
     // Indexes may also be left over from a segment whose offsets its predecessor has now.
     const isUncovered = (offset: Offset): boolean =>
       (segments.findLast(({ baseOffset }) => baseOffset < offset)?.readNextOffset() ?? 0) <= offset;

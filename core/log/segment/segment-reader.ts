@@ -183,6 +183,8 @@ class PieceWindow {
    */
   *advance(from: number): Reading<boolean> {
     if (this.bytes === noBytes) yield this.ask();
+    // The only piece is in memory already, so the file is shorter than it should be.
+    if (this.next === noBytes) return false;
     const left = this.stop - this.indexOf(from);
     const filled = this.next;
     this.bytes.copy(filled, headBytes - left, this.stop - left, this.stop);
