@@ -3,9 +3,12 @@ import type { BackupTopic } from "../backup/index.ts";
 import { aclOf, problemLines } from "../inventory/test-support/steps.ts";
 import { readState, restoreOwner, StateWriter } from "../state/index.ts";
 import { type Fakes, refusal, startMs, withFakes } from "../test-support/fake-cluster.ts";
+import { useSmallReadMemory } from "../test-support/read-memory.ts";
 import { batchOf, inTransaction, WrittenBackup, withFlippedBit } from "../test-support/written-backup.ts";
 import { damageProblem, type RestorePlan } from "./plan.ts";
 import { interruptedRestores, restore, restoreTargets } from "./restore.ts";
+
+useSmallReadMemory();
 
 async function carryOut({ target }: Fakes, backup: WrittenBackup, more: Partial<RestorePlan> = {}, suffix = "") {
   const plan = { ...(await backup.plan()), ...more };
@@ -218,5 +221,109 @@ test(
       [{ text: expect.stringContaining("has damaged records") }],
       2,
     ]);
+  }),
+);
+
+test.each([
+  { had: 1, brokerCount: 3, gets: 1 },
+  { had: 1, brokerCount: 1, gets: 2 },
+  { had: 1, brokerCount: 2, gets: 1 },
+  { had: 3, brokerCount: 3, gets: 3 },
+  { had: 5, brokerCount: 6, gets: 4 },
+])(
+  "a topic with $had replicas on $brokerCount brokers gets $gets of four, where two are usual",
+  ({ brokerCount, gets, had }) =>
+    withFakes(async (fakes) => {
+      const { target } = fakes;
+      for (const nodeId of [1, 2, 3]) target.nodes.push({ ...target.nodes[0]!, nodeId });
+      target.settings["default.replication.factor"] = "2";
+      await carryOut(fakes, await written({ replicationFactor: had }), { brokerCount });
+      expect(target.stored.get("orders")).toMatchObject({ replicationFactor: gets, configs: { "retention.ms": "-1" } });
+    })(),
+);
+
+test(
+  "each partition gets its own records, and the notices have the restored moment",
+  withFakes(async (fakes) => {
+    const { target } = fakes;
+    const backup = new WrittenBackup();
+    backup.generation = 3;
+    backup.topic = { ...backup.topic, number: 5 };
+    await backup.add(5, [[batchOf(0, 1)], [Buffer.concat([batchOf(0, 1), batchOf(1, 1)]), batchOf(2, 1)]], {
+      groups: [groupOf("g")],
+    });
+    target.faults = { commit: refusal, acls: refusal };
+    await carryOut(fakes, backup, { newestMs: 9, problems: [damageProblem(["here"])] });
+    const recordCounts = target.stored
+      .get("orders")
+      ?.logs.map(({ batches }) => batches.map(({ recordCount }) => recordCount));
+    expect(recordCounts).toEqual([[1], [1, 1, 1]]);
+    const text = expect.stringContaining("as of 1970-01-01T00:00:00.005Z");
+    expect((await readState(target.admin)).noticesOf(restoreOwner)).toMatchObject([
+      { subject: "damaged:orders", text },
+      { subject: "groups:orders", text },
+    ]);
+  }),
+);
+
+test(
+  "a file that disappears leaves the topics for the next attempt",
+  withFakes(async ({ target }) => {
+    const backup = await written();
+    const plan = { ...(await backup.plan()), newestMs: 9 };
+    await backup.change(0, () => null);
+    const restoring = restore(backup.store, target, plan, await restoreTargets(target, plan, String), {
+      acceptsLoss: false,
+    });
+    await expect(restoring).rejects.toThrow("is missing, although it was there when the restore began");
+    expect((await readState(target.admin)).noticesOf(restoreOwner)).toMatchObject([{ subject: "unfinished:orders:5" }]);
+    target.add("other", { configs: { "blumfeld.follows": "backup:id:2:3:4" } });
+    expect([...(await interruptedRestores(target))]).toEqual([
+      ["orders", { atMs: 5, within: { generation: 1, lastSequence: 0 } }],
+      ["other", { atMs: 4, within: { generation: 2, lastSequence: 3 } }],
+    ]);
+  }),
+);
+
+test(
+  "restored connectors get remarks about their missing offsets and owners",
+  withFakes(async (fakes) => {
+    const state = {
+      items: {},
+      files: {},
+      omitted: [{ subject: "users", kind: "doubtful", text: "No users." } as const],
+    };
+    const backup = await written({ name: "connect-configs" });
+    expect(await carryOut(fakes, backup, { state, unchosenTopics: ["connect-offsets"] })).toEqual([
+      "No users.",
+      expect.stringContaining("Connectors cannot continue correctly without connect-offsets"),
+      expect.stringContaining("Connectors run as their owners"),
+    ]);
+  }),
+);
+
+test(
+  "a lake table that was never saved is a remark, and one whose files are lost is a problem",
+  withFakes(async (fakes) => {
+    const warehouse = {
+      tables: [
+        {
+          name: "lost",
+          location: "file:///lake/lost",
+          metadataFile: "file:///lake/lost/1.metadata.json",
+          snapshotCount: 1,
+        },
+      ],
+      omitted: [{ subject: "lake:unsaved", kind: "doubtful", text: "Never saved." } as const],
+    };
+    const backup = await written({ name: "_catalog" });
+    const read = vi.spyOn(backup.store, "read");
+    expect(await carryOut(fakes, backup, { warehouse })).toEqual([
+      expect.stringMatching(/^missing lake:lost/),
+      "Never saved.",
+    ]);
+    await backup.add(6, [], { warehouse });
+    await expect(backup.plan()).rejects.toThrow("The lake table lost cannot be restored");
+    expect(read.mock.calls.filter(([name]) => !name.startsWith("000001/"))).toEqual([]);
   }),
 );

@@ -57,8 +57,8 @@ export class WrittenBackup {
       list.map((batch): Chunk => {
         const { isTransactional, nextOffset } = new RecordBatchView(batch, 0);
         this.#ends[partition] = nextOffset;
-        this.#open.read(0, partition, batch, sequence);
-        return [0, partition, nextOffset, batch.length, checksumOf([batch]), isTransactional];
+        this.#open.read(this.topic.number, partition, batch, sequence);
+        return [this.topic.number, partition, nextOffset, batch.length, checksumOf([batch]), isTransactional];
       }),
     );
     const isFull = sequence % fullHeaderInterval === 0;
@@ -75,7 +75,7 @@ export class WrittenBackup {
       isFull,
       topics: isFull ? [this.topic] : [],
       partitions: this.#ends.map((endOffset, partition) => ({
-        topic: 0,
+        topic: this.topic.number,
         partition,
         startOffset: this.starts[partition]!,
         endOffset,
