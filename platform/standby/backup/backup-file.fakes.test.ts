@@ -46,3 +46,18 @@ test(
     await expect(readHeader(store, header)).rejects.toThrow("damaged header: unexpected end");
   }),
 );
+
+test("the checksum of several pieces is the CRC-32C of all their bytes", () => {
+  expect(checksumOf([Buffer.from("1234"), Buffer.from("56789")])).toBe(0xe3069283);
+});
+
+test(
+  "a later format and a cut-off beginning are told apart",
+  withFakes(async ({ store }) => {
+    vi.spyOn(store, "read")
+      .mockResolvedValueOnce(Buffer.from("BLUMBAK3"))
+      .mockResolvedValueOnce(Buffer.from("BLUMBAK1"));
+    for (const text of ["has the format of a later release", "is not a file of a backup"])
+      await expect(readHeader(store, { generation: 1, sequence: 0 })).rejects.toThrow(text);
+  }),
+);

@@ -1,6 +1,15 @@
 import { expect, test, vi } from "vitest";
 import { WrittenBackup } from "../test-support/written-backup.ts";
-import { checkpointTimes, contentsAt, listGenerations, newestHeader, readAhead } from "./contents.ts";
+import {
+  checkpointTimes,
+  contentsAt,
+  listGenerations,
+  newestHeader,
+  orDamage,
+  readAhead,
+  remarkOf,
+  requireGenerations,
+} from "./contents.ts";
 
 test("the contents begin at the last full header that is intact", async () => {
   const backup = new WrittenBackup();
@@ -43,4 +52,25 @@ test("reading stays the given number of items ahead", async () => {
   }))
     events.push(-item);
   expect(events).toEqual([1, 2, 3, -1, 4, -2, -3, -4]);
+});
+
+test("an empty place is refused, and the first file counts once it is there", async () => {
+  const backup = new WrittenBackup();
+  await expect(requireGenerations(backup.store)).rejects.toThrow("there is no backup in /backup");
+  await backup.add(1, [], { topics: [backup.topic, { ...backup.topic, number: 1, goneMs: 1 }] });
+  expect(await checkpointTimes(backup.store, { generation: 1, lastSequence: 0 }, 9)).toEqual([1]);
+  expect((await contentsAt(backup.store, 1, 0, vi.fn())).liveTopics).toEqual([backup.topic]);
+});
+
+test("a missing first file is one damage, and another failure is none", async () => {
+  const onDamage = vi.fn();
+  await contentsAt(new WrittenBackup().store, 1, 0, onDamage);
+  expect(onDamage).toHaveBeenCalledOnce();
+  await expect(orDamage(Promise.reject(new Error("unreachable")))).rejects.toThrow("unreachable");
+});
+
+test("a remark ends with the repair", () => {
+  expect(remarkOf({ subject: "a", kind: "missing", text: "Lost.", repair: "copy it" })).toBe(
+    "Lost. What to do: copy it.",
+  );
 });

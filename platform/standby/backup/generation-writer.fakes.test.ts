@@ -3,9 +3,9 @@ import { expect, test, vi } from "vitest";
 import { CutReader } from "../copy/index.ts";
 import { problemLines } from "../inventory/test-support/steps.ts";
 import { StoreFailure } from "../stores/index.ts";
-import { type Fakes, outage, refusal, startMs, withFakes } from "../test-support/fake-cluster.ts";
+import { type Fakes, outage, refusal, startMs, wholeId, withFakes } from "../test-support/fake-cluster.ts";
 import { WarehouseBackup } from "../warehouse/warehouse-backup.ts";
-import { encodeHeader, type FileHeader, fileName } from "./backup-file.ts";
+import { encodeHeader, type FileHeader, fileName, readFile } from "./backup-file.ts";
 import { Contents } from "./contents.ts";
 import { GenerationWriter } from "./generation-writer.ts";
 import { type Survey, surveyOf } from "./survey.ts";
@@ -283,5 +283,68 @@ test(
       sequences.push(contents.header?.sequence);
     }
     expect([sequences, contents.header?.chunks.length]).toEqual([[0, 0, 1, 1], 2]);
+  }),
+);
+
+test(
+  "a later file has only its own batches, under their partition, with the gap before them",
+  withFakes(async (fakes) => {
+    const { source, store } = fakes;
+    source.add("a", { partitions: 2 }).ancestors = `${wholeId}:1`;
+    source.write("a", 3, {}, 1);
+    const { round, writer } = writing(fakes);
+    expect(await round()).toMatchObject({ brokerCount: 1, topics: [{ ancestors: [{ id: wholeId }] }] });
+    source.write("a", 2, { producerId: 7 }, 1).start = 4;
+    const header = (await round())!;
+    expect(header).toMatchObject({ notices: [{ subject: "gap:a-1" }], openTransactions: [[0, 1, 7, 1]] });
+    expect((await readFile(store, header, () => true)).chunks).toMatchObject([
+      { partition: 1, endOffset: 5, batches: source.logOf("a", 1).batches[4]!.buffer },
+    ]);
+    await store.remove(fileName({ generation: 1, sequence: 0 }));
+    expect([await writer.hasLostFiles(), writer.firstCheckpointMs]).toEqual([true, startMs]);
+  }),
+);
+
+test(
+  "a round is incomplete while a partition lags, and a topic that is no longer chosen is gone",
+  withFakes(async (fakes) => {
+    const { leap, source } = fakes;
+    source.write("a");
+    const { round, writer } = writing(fakes);
+    const isComplete = async () => writer.round(await surveyOf(source, { withKeys: false }), 100);
+    expect(await isComplete()).toBe(true);
+    leap(1);
+    source.faults.list = outage;
+    expect(await isComplete()).toBe(false);
+    expect(await round({ topics: new Map() })).toMatchObject({ topics: [{ name: "a", goneMs: startMs + 1 }] });
+  }),
+);
+
+test(
+  "the second checkpoint can be restored even if it has transactions too",
+  withFakes(async (fakes) => {
+    const { round } = writing(fakes);
+    for (const firstCheckpointMs of [null, startMs]) {
+      fakes.source.transact("a");
+      expect(await round()).toMatchObject({ firstCheckpointMs });
+    }
+  }),
+);
+
+test(
+  "files that an earlier process has left without a checkpoint need two",
+  withFakes(async (fakes) => {
+    const { source } = fakes;
+    source.write("a");
+    source.faults.fetch = outage;
+    const first = writing(fakes);
+    await first.round();
+    source.faults = {};
+    const { round } = writing(fakes, first.contents);
+    expect([await round(), await round(), await round()]).toMatchObject([
+      { firstCheckpointMs: null },
+      { firstCheckpointMs: startMs },
+      null,
+    ]);
   }),
 );

@@ -64,3 +64,23 @@ test(
     await expect(check()).rejects.toThrow("which is a standby");
   }),
 );
+
+test(
+  "the restore of an earlier moment needs none of the topics that came later",
+  withFakes(async ({ store, target }) => {
+    const backup = new WrittenBackup("delete", store);
+    const topics = [0, 1, 2].map((number) => ({
+      ...backup.topic,
+      topicId: wholeId as never,
+      name: `t${number}`,
+      number,
+      sinceMs: number,
+    }));
+    for (const atMs of [3, 4]) await backup.add(atMs);
+    await backup.add(5, [], { topics });
+    target.add("t0").ancestors = `${wholeId}:1`;
+    await target.refresh();
+    const newest = await readHeader(store, { generation: 1, sequence: 2 });
+    await expect(requireSuccessor(store, target, newest, false)).resolves.toBeUndefined();
+  }),
+);

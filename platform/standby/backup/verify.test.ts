@@ -1,3 +1,4 @@
+import { gzipSync } from "node:zlib";
 import { expect, test } from "vitest";
 import { asCommit, batchOf, inTransaction, WrittenBackup, withFlippedBit } from "../test-support/written-backup.ts";
 import { fileName } from "./backup-file.ts";
@@ -65,4 +66,29 @@ test("a lost end counts for the newest generation that can be restored, and at m
   expect(await counts()).toEqual(["0 0 0", "0 0 0", "22 20 0"]);
   await store.create("newest/000002-0000000001-2", []);
   expect(await counts()).toEqual(["0 0 0", "1 1 0", "22 20 0"]);
+});
+
+test("a batch that overlaps its predecessor is out of order, and a lost end is added to the damages", async () => {
+  const backup = new WrittenBackup();
+  backup.topic = { ...backup.topic, number: 5 };
+  await backup.add(1, [[batchOf(0, 1), batchOf(0, 1, { lastOffsetDelta: 1 })], [batchOf(0, 1)]], {
+    firstCheckpointMs: null,
+  });
+  await backup.store.create("newest/000001-0000000001-2", []);
+  expect(await verifyBackup(backup.store)).toMatchObject([
+    {
+      damageCount: 2,
+      damages: [expect.stringContaining("are out of order"), expect.stringContaining("newest files are gone")],
+    },
+  ]);
+});
+
+test("no moment counts as intact if a lake table has lost its files", async () => {
+  const backup = new WrittenBackup();
+  const lost = { name: "lost", location: "/lost", metadataFile: "/lost/1.metadata.json", snapshotCount: 1 };
+  await backup.add(1, [], { warehouse: { tables: [lost], omitted: [] } });
+  await backup.store.create("000001/intact.lake", [gzipSync("bytes")]);
+  expect(await verifyBackup(backup.store)).toMatchObject([
+    { intactUntilMs: null, damages: [expect.stringContaining("The lake table lost cannot be restored")] },
+  ]);
 });
