@@ -57,7 +57,13 @@ test(
       },
     ]);
     target.stub({ deleteRecords: async () => [{ error: target.failure(refusal) }] });
+    const deleteRecords = vi.spyOn(target.admin, "deleteRecords");
     await expect(journal.deleteBefore(1)).rejects.toThrow(refusal);
+    const topic = journalTopicOf("east");
+    expect(deleteRecords).toHaveBeenCalledWith([{ topic, partition: 0, beforeOffset: 1 }]);
+    expect(Consumer.prototype.assignTopics).toHaveBeenCalledWith([topic]);
+    expect(Consumer.prototype.batches).toHaveBeenCalledWith({ until: "end" });
+    expect(records[1]?.value.length).toBeLessThan(mebibyte / 2);
     await journal.close();
     expect(closings.map(({ mock }) => mock.calls.length)).toEqual([2, 1]);
   }),

@@ -216,3 +216,92 @@ test(
     expect(await cut()).toBe("fetching null 3");
   }),
 );
+
+test(
+  "a single topic has exact cuts, and the journal of an earlier process is continued",
+  withFakes(async (fakes) => {
+    const { source, target } = fakes;
+    target.add(journalTopicOf("east"));
+    const { cut, follower, journal } = await keeping(fakes);
+    source.stored.delete("b");
+    await follower.settleTopics();
+    expect([await cut(), await cut()]).toEqual(["stored null 1", "stored null 1"]);
+    expect([journal.length, target.tables.get(stateTopic)?.length]).toEqual([1, 1]);
+    source.held = null;
+    expect(await cut()).toBe("stored unsupported 1");
+  }),
+);
+
+test.each([true, false])(
+  "no cut is recorded once the last topic is promoted (the source can hold commits: %s)",
+  (canHold) =>
+    withFakes(async (fakes) => {
+      const { follower, keeper, round } = await keeping(fakes);
+      if (!canHold) fakes.source.held = null;
+      await keeper.read();
+      follower.topics.clear();
+      expect(await round()).toBe("stored undefined 1");
+      await keeper.read();
+      expect(keeper.cut?.state).toBe("stored");
+    })(),
+);
+
+test(
+  "a cut waits for a topic that is being created, but not for a partition that is refused",
+  withFakes(async (fakes) => {
+    const { source, target } = fakes;
+    const { cut, follower, keeper } = await keeping(fakes);
+    source.write("b");
+    source.faults["fetch b"] = refusal;
+    expect(await cut()).toBe("stored null 1");
+    source.write("young");
+    target.faults.create = outage;
+    await follower.syncTopics();
+    keeper.settledTopics = source.topics;
+    expect(await cut()).toBe("fetching null 1");
+  }),
+);
+
+test(
+  "without cuts, the offsets of copied topics wait for the records before them",
+  withFakes(async (fakes) => {
+    const { source } = fakes;
+    const { cut, keeper } = await keeping(fakes);
+    source.held = null;
+    source.commit("g", "__unwanted", 1);
+    source.write("a");
+    source.faults.fetch = outage;
+    expect([await cut(), keeper.cut?.groups]).toEqual(["fetching unsupported 1", []]);
+  }),
+);
+
+test(
+  "a lone marker holds back what follows it, but not the other partitions of its fetch",
+  withFakes(async (fakes) => {
+    const { source, target } = fakes;
+    source.add("c", { partitions: 4 });
+    const { round } = await keeping(fakes);
+    source.write("c", 1, { producerId: 7, marker: "commit" });
+    for (const _ of [1, 2]) {
+      for (const partition of [1, 2, 3]) source.write("c", 1, {}, partition);
+      await round();
+      source.write("c");
+    }
+    expect(target.stored.get("c")?.logs.map(({ end }) => end)).toEqual([0, 2, 2, 2]);
+  }),
+);
+
+test(
+  "the time in which the source is gone does not count as unsettled",
+  withFakes(async (fakes) => {
+    const { leap, source } = fakes;
+    const { cut } = await keeping(fakes);
+    source.held = { ...source.held, isKept: false };
+    await cut();
+    source.faults.connect = outage;
+    await expect(cut()).rejects.toThrow(outage);
+    leap(30_000);
+    source.faults = {};
+    expect(await cut()).toBe("undefined undefined 1");
+  }),
+);

@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { linesOf } from "../inventory/test-support/steps.ts";
 import { type Fakes, refusal, startMs, withFakes } from "../test-support/fake-cluster.ts";
 import { drill } from "./drill.ts";
+import { noteReversal } from "./fail-back.ts";
 import type { FollowerParts } from "./follower.ts";
 
 const drilled = async ({ parts }: Fakes, check: RegExp, more: Partial<FollowerParts> = {}) =>
@@ -99,5 +100,37 @@ test(
 `);
     target.settings["blumfeld.role"] = "standby";
     expect([await drilled(fakes, /role/), target.changes]).toEqual([[], []]);
+  }),
+);
+
+test(
+  "the drill fails without topics, and with a name that is taken",
+  withFakes(async (fakes) => {
+    for (const cluster of [fakes.source, fakes.target]) cluster.write("taken");
+    expect(await drilled(fakes, /^(topics|records)$/)).toEqual([
+      "problem topics: No topic follows this source. [blum standby start]",
+      expect.stringMatching(/^problem records: The topic taken is not followed.*\[delete that one/),
+    ]);
+  }),
+);
+
+test(
+  "the drill of a fail-back names the topics that it will delete, and the groups to stop",
+  withFakes(async (fakes) => {
+    const { follow, source, target } = fakes;
+    for (const name of ["a", "gone"]) source.write(name);
+    await noteReversal(await follow());
+    source.stored.delete("gone");
+    source.write("a");
+    for (const id of ["g", "h"]) source.join(id, "app", "a");
+    target.faults.alter = refusal;
+    expect(await drilled(fakes, /topics|records|promotion|source/)).toEqual([
+      expect.stringMatching(/^ok topics/),
+      "warning topics: The source has deleted these topics, and a planned switch back does so too: gone. [save what you need]",
+      expect.stringContaining("1 offset is not copied yet"),
+      expect.stringMatching(/^problem promotion/),
+      expect.stringMatching(/^ok source/),
+      expect.stringContaining("2 groups still have members in the source: g, h"),
+    ]);
   }),
 );

@@ -1,8 +1,11 @@
+import { Delivery } from "@blumfeld/catalog/delivery";
 import { expect, test, vi } from "vitest";
 import { keyOf } from "../base/index.ts";
-import { problemLines } from "../inventory/test-support/steps.ts";
-import { outage, refusal, withFakes } from "../test-support/fake-cluster.ts";
+import { itemKey } from "../inventory/kind.ts";
+import { problemLines, someTopics } from "../inventory/test-support/steps.ts";
+import { outage, refusal, wholeId, withFakes } from "../test-support/fake-cluster.ts";
 import { WarehouseCopy } from "../warehouse/warehouse-copy.ts";
+import { noteReversal } from "./fail-back.ts";
 import { Follower } from "./follower.ts";
 
 test(
@@ -173,4 +176,91 @@ test(
     delete target.stored.get("a")!.configs["blumfeld.follows"];
     expect(await isCopied()).toBe(false);
   }),
+);
+
+test(
+  "a follower sends no changes while there are none, and reports a refused one",
+  withFakes(async ({ follow, source, target }) => {
+    for (const cluster of [source, target]) cluster.add("a");
+    const create = vi.spyOn(target.admin, "createTopics");
+    const { follower } = await follow();
+    const calls = [create, vi.spyOn(target.admin, "alterConfigs"), vi.spyOn(target.admin, "createPartitions")];
+    await follower.syncTopics();
+    for (const call of calls) expect(call).not.toHaveBeenCalled();
+    source.grow("a", 2);
+    target.faults.grow = refusal;
+    await follower.syncTopics();
+    expect(follower.topicProblems).toMatchObject([{ subject: "refused:a" }]);
+  }),
+);
+
+test(
+  "the standby's producer ids stay above the source's",
+  withFakes(async ({ follow, source, target }) => {
+    source.write("a", 1, { producerId: 5_000_000 });
+    const { follower } = await follow();
+    const describe = vi.spyOn(target.admin, "describeConfigs");
+    await follower.copy(1, true);
+    expect([target.settings["blumfeld.producer.id.min"], describe.mock.calls]).toEqual(["7000000", []]);
+  }),
+);
+
+test(
+  "an offset in an empty copy is copyable, and one in another topic is not",
+  withFakes(async ({ follow, source }) => {
+    source.add("a");
+    const { follower } = await follow();
+    const positions = ["a", "other"].map((topic) => ({ topic, partition: 0, offset: 0, metadata: "" }));
+    expect(follower.copyable([{ id: "g", isShare: false, positions }])).toMatchObject([
+      { positions: [{ topic: "a" }] },
+    ]);
+  }),
+);
+
+test(
+  "purged records of a repartition topic are no loss",
+  withFakes(async ({ follow, source }) => {
+    source.add("app-repartition", { configs: { "retention.ms": "-1", "retention.bytes": "-1" } });
+    const { follower, state } = await follow();
+    source.write("app-repartition", 3).start = 2;
+    await follower.inspect();
+    await follower.copy(1, false);
+    expect([follower.cursors[0]?.endOffset, state.noticesOf("east")]).toEqual([3, []]);
+  }),
+);
+
+test(
+  "the source's lake tables are compared with the standby's files",
+  withFakes(async ({ follow, source }) => {
+    source.add("_catalog");
+    source.tables.set("_catalog", [{ key: itemKey("table", "lake", "t"), value: '{"location":"file:///t"}' }]);
+    vi.spyOn(Delivery.prototype, "update").mockResolvedValue({ locations: [] } as never);
+    const { follower } = await follow();
+    expect((await follower.compareState(true)).at(-1)?.text).toContain("lake.t are not copied");
+  }),
+);
+
+test.each([
+  { ancestors: wholeId, dropped: ["second"] },
+  { ancestors: `${wholeId}:0`, dropped: [] },
+  { ancestors: wholeId.replace("B", "C"), dropped: [] },
+])("a fail-back lasts only while another topic still follows the source: $ancestors", ({ ancestors, dropped }) =>
+  withFakes(async ({ follow, source, target }) => {
+    source.add("other", { givenId: wholeId });
+    for (const name of ["first", "second"]) source.add(name);
+    const all = await follow();
+    await noteReversal(all);
+    target.stored.get("other")!.ancestors = ancestors;
+    const drop = async (name: string) => {
+      source.stored.delete(name);
+      const follower = new Follower({ ...all, ...someTopics(`${name}*`) });
+      await follower.compare();
+      return follower.dropRemovedTopics();
+    };
+    expect([await drop("first"), await drop("second"), target.stored.has("first")]).toEqual([
+      ["first"],
+      dropped,
+      false,
+    ]);
+  })(),
 );

@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { problemLines } from "../inventory/test-support/steps.ts";
 import { type Fakes, outage, refusal, startMs, wholeId, withFakes } from "../test-support/fake-cluster.ts";
 import { journalTopicOf } from "./cut-journal.ts";
+import { noteReversal } from "./fail-back.ts";
 import { inspect } from "./inspection.ts";
 import { canFreeze, type PlannedOptions, promoteForced, promotePlanned, standbyTopics } from "./promote.ts";
 
@@ -256,5 +257,61 @@ test(
     await forced(fakes);
     await state.read();
     expect([...target.stored.keys()].map((name) => state.tables.promotion.get(name)?.ends)).toEqual([[1], [2], [2]]);
+  }),
+);
+
+test(
+  "an obstacle refuses a switch before anything changes",
+  withFakes(async (fakes) => {
+    const { follow, source, target } = fakes;
+    source.write("a");
+    await follow();
+    for (const cluster of [source, target]) cluster.write("taken");
+    await expect(planned(fakes)).rejects.toThrow("a switch would lose data. The topic taken is not followed");
+    expect([source.changes, target.changes]).toEqual([[], []]);
+  }),
+);
+
+test(
+  "a switch back lists a deleted topic as removed, and not as promoted",
+  withFakes(async (fakes) => {
+    const { follow, source } = fakes;
+    for (const name of ["a", "gone"]) source.write(name);
+    await noteReversal(await follow());
+    source.stored.delete("gone");
+    expect(await planned(fakes)).toMatchObject({ topics: ["a"], removedTopics: ["gone"] });
+  }),
+);
+
+test(
+  "the record of an earlier promotion is gone before a topic is fenced",
+  withFakes(async (fakes) => {
+    const { follow, source, target } = fakes;
+    source.write("a");
+    const { state } = await follow();
+    await state.write("promotion", [["a", { topicId: "west1", ends: [0] } as never]]);
+    target.faults.alter = refusal;
+    await expect(forced(fakes)).rejects.toThrow(refusal);
+    expect((await state.read()).tables.promotion.size).toBe(0);
+  }),
+);
+
+test(
+  "a switch continues where the running standby has got to since the inspection",
+  withFakes(async ({ follow, parts, source }) => {
+    source.write("a");
+    const { follower } = await follow();
+    const all = await parts();
+    const inspection = await inspect(all);
+    source.write("a");
+    await follower.copy(1, true);
+    source.write("a");
+    const counts: number[] = [];
+    await promotePlanned(all, inspection, {
+      copiesAcls: false,
+      ignoresConsumers: false,
+      onProgress: (count) => counts.push(count),
+    });
+    expect(counts).toEqual([0]);
   }),
 );

@@ -164,3 +164,36 @@ test(
     ]);
   }),
 );
+
+test(
+  "a reversal of chosen topics returns the removed ones too, and begins the fail-back",
+  withFakes(async (fakes) => {
+    for (const name of ["kept", "removed"]) fakes.source.write(name);
+    const back = { ...(await switched(fakes)), ...someTopics("kept", "removed") };
+    fakes.target.stored.delete("removed");
+    const reversed = await reverse(back, await planReversal(back), async () => {});
+    expect(reversed.map(lineOf)).toEqual(["keptx1 kept", "removedx1 removed"]);
+    expect(sharedWith(back.state, "west", "reversal").size).toBe(1);
+  }),
+);
+
+test(
+  "a single other record is saved, and a batch that only the new cluster has removed is no difference",
+  withFakes(async (fakes) => {
+    const { source, target } = fakes;
+    for (const name of ["other", "trimmed", "compacted", "renewed"]) source.write(name);
+    const back = await switched(fakes);
+    source.rewrite("other");
+    target.logOf("trimmed").start = 1;
+    target.write("compacted").batches.shift();
+    source.write("compacted");
+    target.add("renewed");
+    source.stored.get("renewed")!.ancestors = `${wholeId}:1`;
+    expect((await planReversal(back)).map(lineOf)).toEqual([
+      "otherx1 anew other-0:0-0-1",
+      "trimmedx1 kept",
+      "compactedx1 anew compacted-0:1-1-2",
+      "renewedx1 anew",
+    ]);
+  }),
+);

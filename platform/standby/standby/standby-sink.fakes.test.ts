@@ -1,6 +1,7 @@
 import { mebibyte } from "@blumfeld/core/base";
 import { ApiKey } from "@blumfeld/core/protocol";
 import { expect, test, vi } from "vitest";
+import { fingerprintOf } from "../base/index.ts";
 import { refusal, withFakes } from "../test-support/fake-cluster.ts";
 import { intercept } from "../test-support/programs.ts";
 import { lastBatches } from "./standby-sink.ts";
@@ -111,5 +112,23 @@ test(
     records = Buffer.of(0);
     await lastBatches(target, items);
     expect(asked.join(" ")).toBe("2x16 1x16 8x16 7x32 6x64 5x128 4x256 3x512 2x1024 1x1024");
+  }),
+);
+
+test(
+  "only a log with an unknown end is located, with its last batch if it still has that",
+  withFakes(async ({ follow, source, target }) => {
+    for (const name of ["full", "emptied"]) source.write(name, 3);
+    source.add("known");
+    const { cursors, sink } = (await follow()).follower;
+    target.logOf("emptied").start = 3;
+    target.faults["append known"] = refusal;
+    for (const cursor of cursors.slice(0, 2)) cursor.forgetEnd();
+    await sink.locate(cursors);
+    expect(cursors).toMatchObject([
+      { endOffset: 3, lastBatch: fingerprintOf(source.logOf("full").batches[2]!) },
+      { endOffset: 3, lastBatch: null },
+      { endOffset: 0, failure: null },
+    ]);
   }),
 );

@@ -318,3 +318,68 @@ test(
     ]);
   }),
 );
+
+test(
+  "a refused topic is a problem for as long as it is refused",
+  withFakes(async (fakes) => {
+    const { source, target, wait } = fakes;
+    source.add("a");
+    target.faults.create = refusal;
+    const standby = await start(fakes);
+    await wait(10);
+    expect(subjectsOf(standby)).toEqual(["refused:a"]);
+    target.faults = {};
+    await wait(2_200);
+    expect(subjectsOf(standby)).toEqual([]);
+  }),
+);
+
+test(
+  "a topic that is copied again gets its offsets again, also beside a name that is taken",
+  withFakes(async (fakes) => {
+    const { source, target, wait } = fakes;
+    for (const cluster of [source, target]) cluster.write("taken");
+    source.write("a");
+    source.commit("g", "a", 1);
+    await start(fakes);
+    await wait(1_950);
+    target.add("a", target.stored.get("a"));
+    target.write("a");
+    await wait(1_100);
+    expect(target.changes.filter((line) => line.startsWith("commit"))).toHaveLength(2);
+  }),
+);
+
+test(
+  "refused offsets stay a problem while the next cut waits for its records",
+  withFakes(async (fakes) => {
+    const { source, target, wait } = fakes;
+    source.write("a");
+    source.commit("g", "a", 1);
+    target.faults.commit = refusal;
+    const standby = await start(fakes);
+    await wait(450);
+    source.write("a");
+    source.faults.fetch = outage;
+    await wait(600);
+    expect(subjectsOf(standby)).toEqual(["groups"]);
+  }),
+);
+
+test(
+  "the outage before a refusal does not count towards its 30 s",
+  withFakes(async (fakes) => {
+    const { leap, source, wait } = fakes;
+    source.write("a");
+    const onEnd = vi.fn();
+    (await start(fakes)).ended.catch(onEnd);
+    for (const faults of [{ connect: outage }, { list: refusal }] as (typeof source.faults)[]) {
+      source.faults = faults;
+      await wait(700);
+      expect(onEnd).not.toHaveBeenCalled();
+      leap(30_000);
+    }
+    await wait(700);
+    expect(onEnd).toHaveBeenCalledOnce();
+  }),
+);
