@@ -126,3 +126,18 @@ test(
     expect([...(await source.fetch(items.slice(0, 1))).values()]).toMatchObject([{ records: { length: 0 } }]);
   }),
 );
+
+test(
+  "a partition without a leader is looked up again, and the error of a whole fetch is its own",
+  withFakes(async ({ source }) => {
+    source.write("a", 3);
+    const item = { topic: "a", partition: 0, topicId: uuidZero, offset: 0, bytesMax: 1 };
+    expect(source.leaderOf(item)).toEqual({ leaderId: -1, leaderEpoch: -1 });
+    expect((await source.allOffsets([item], "end")).get(item)).toBe(3);
+    source.stub({ request: async () => ({ errorCode: ErrorCode[outage], responses: [] }) });
+    expect((await source.fetch([item])).get(item)).toMatchObject({
+      code: outage,
+      message: expect.stringContaining("Fetch: the request did not finish"),
+    });
+  }),
+);

@@ -1,6 +1,6 @@
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import { expect, test, vi } from "vitest";
-import { outage, refusal, withFakes } from "../test-support/fake-cluster.ts";
+import { outage, refusal, wholeId, withFakes } from "../test-support/fake-cluster.ts";
 import { intercept } from "../test-support/programs.ts";
 import { CutReader, cutObstacleOf } from "./cut-reader.ts";
 
@@ -81,5 +81,24 @@ test(
     expect(await read()).toMatchObject({ cut: { isExact: false } });
     source.held = null;
     expect(await read()).toMatchObject({ reached: { length: 2 }, cut: null });
+  }),
+);
+
+test(
+  "there is no cut of a wanted topic that still follows, nor while a shard has no coordinator",
+  withFakes(async ({ source }) => {
+    source.add("following").ancestors = wholeId;
+    await source.refresh();
+    const reader = new CutReader(source);
+    const obstacleFor = async (wanted: string) =>
+      (
+        await reader.read(
+          (topic) => topic === wanted,
+          async () => true,
+        )
+      ).obstacle;
+    expect([await obstacleFor("following"), await obstacleFor("other"), reader.restMs]).toEqual(["chained", null, 0]);
+    source.held = { ...source.held, shardCount: 2 };
+    expect(await obstacleFor("other")).toBe("unsettled");
   }),
 );

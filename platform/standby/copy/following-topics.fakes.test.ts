@@ -8,6 +8,7 @@ import {
   appendsOf,
   commitGroups,
   makeWritable,
+  promote,
   raiseProducerIds,
   setFollows,
 } from "./following-topics.ts";
@@ -73,5 +74,47 @@ test(
       target.faults = { [action]: refusal };
       await expect(raiseProducerIds(target, 0, 1e6)).rejects.toThrow(refusal);
     }
+  }),
+);
+
+test(
+  "producer ids that are a million above the source's are left alone",
+  withFakes(async ({ target }) => {
+    target.settings["blumfeld.producer.id.min"] = "9000000";
+    expect(await raiseProducerIds(target, 0, -1)).toBe(0);
+    expect(await raiseProducerIds(target, 1_000_005, 5)).toBe(1_000_005);
+    expect(await raiseProducerIds(target, 1_000_004, 5)).toBe(9_000_000);
+    expect(target.changes).toEqual([]);
+  }),
+);
+
+test(
+  "no topics need no request, and a validation changes nothing",
+  withFakes(async ({ target }) => {
+    target.add("a");
+    const alter = vi.spyOn(target.admin, "alterConfigs");
+    await setFollows(target, []);
+    await promote(target, [], 0, false);
+    expect(alter).not.toHaveBeenCalled();
+    expect(await setFollows(target, [{ name: "a", follows: "log" }], true)).toEqual([{ name: "a", error: null }]);
+    expect([(await promote(target, ["a"], 0, true)).size, target.changes]).toEqual([0, []]);
+  }),
+);
+
+test(
+  "only the appends that a lagging leader has refused are sent again",
+  withFakes(async ({ target }) => {
+    const topics = ["a", "b"].map((name) => ({ name, follows: "", partitionCount: 1 }));
+    for (const { name } of topics) target.add(name);
+    await target.refresh();
+    target.faults["append b"] = "FENCED_STATE_EPOCH";
+    target.healAfter(1);
+    const sent: string[] = [];
+    intercept(target, ApiKey.Produce, ({ topicData }, send) => {
+      sent.push(topicData.map(({ name }) => name).join());
+      return send();
+    });
+    await appendAll(target, appendsOf(topics));
+    expect(sent).toEqual(["a,b", "b"]);
   }),
 );

@@ -189,3 +189,37 @@ test("a compared batch does not count again, and one across the copy's end is a 
   await round({ end: 7, batches: wide(5) });
   expect(cursor.state).toBe("diverged");
 });
+
+test("a partition whose end cannot be read is not reached, and keeps its start", async () => {
+  const { copier, cursor, log, round } = copying(plain(0, 1));
+  await round();
+  await copier.readEnds([cursor], false);
+  const error = errorWithCode(ErrorCode.REQUEST_TIMED_OUT, "test");
+  Object.assign(log, { end: error });
+  expect(await copier.readEnds([cursor], true)).toEqual([]);
+  expect(cursor).toMatchObject({ sourceStart: 0, failure: { error } });
+});
+
+test("a comparison that also fetches younger batches finds no compaction", async () => {
+  const { cursor, round, slices } = copying(plain(0, 1));
+  await round({ end: 1 });
+  await round({ epoch: 1 });
+  expect([slices.length, cursor.compactedSinceMs]).toEqual([1, null]);
+});
+
+test("an empty copy can miss no tombstones, and is no longer new after its first batch", async () => {
+  const empty = copying(plain(1));
+  await empty.round({ end: 0 });
+  await empty.round({ end: 2 });
+  expect(empty.cursor).toMatchObject({ endOffset: 2, compactedSinceMs: null });
+  const begun = copying(plain(0, 1, 2));
+  await begun.round({}, 1);
+  expect(begun.cursor).toMatchObject({ endOffset: 2, isNew: false });
+});
+
+test("damage is reported at the offset where the copy ends", async () => {
+  const { cursor, log, round } = copying(plain(0, 1));
+  log.batches[1]!.buffer[65]!++;
+  await round();
+  expect(cursor.failure?.error.message).toContain("t-0 has a damaged batch at offset 1 in");
+});

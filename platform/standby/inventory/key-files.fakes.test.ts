@@ -1,10 +1,15 @@
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { ApiKey } from "@blumfeld/core/protocol";
-import { expect, test, vi } from "vitest";
+import { parseKeys } from "@blumfeld/service/key-file";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { allTopics } from "../base/index.ts";
 import { outage, refusal, withFakes } from "../test-support/fake-cluster.ts";
 import { keyTextOf, serveKeys } from "../test-support/fake-services.ts";
 import { intercept } from "../test-support/programs.ts";
-import { mergeKeyTexts, readKeyTexts, secretsWithoutKey, selectedTexts } from "./key-files.ts";
+import { mergeKeyTexts, readKeyTexts, requireKeyFile, secretsWithoutKey, selectedTexts } from "./key-files.ts";
+import { loadState } from "./saved-state.ts";
 import { problemLines, someTopics } from "./test-support/steps.ts";
 
 test(
@@ -78,6 +83,55 @@ test(
     ]);
     expect(await secretsWithoutKey(source, { "secrets.key": keyTextOf(1) }, "it")).toMatchObject([
       { text: expect.stringContaining("a, b (secrets.key)") },
+    ]);
+  }),
+);
+
+function newFolder(): string {
+  const folder = mkdtempSync(join(tmpdir(), "blumfeld-keys-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  return folder;
+}
+
+test(
+  "a key file that the user names is used instead of the brokers",
+  withFakes(async ({ target }) => {
+    const folder = newFolder();
+    const file = join(folder, "named.key");
+    const texts = { "secrets.key": keyTextOf(1) };
+    const written = serveKeys(target, { "ca.pem": "" });
+    expect(await mergeKeyTexts(target, {}, file)).toEqual([]);
+    expect(() => requireKeyFile(file)).toThrow("is missing or has no key");
+    expect([await mergeKeyTexts(target, texts, file), written]).toEqual([[], []]);
+    expect(() => requireKeyFile(file)).not.toThrow();
+    expect(await readKeyTexts(target, file)).toEqual({ "ca.pem": "", ...texts });
+    // A folder can be neither read nor written as a file.
+    expect(await readKeyTexts(target, folder)).toEqual({ "ca.pem": "" });
+    expect(await mergeKeyTexts(target, texts, folder)).toMatchObject([{ subject: "keys" }]);
+  }),
+);
+
+test(
+  "a restore adds its keys beside the cluster's data, and names the secrets that stay locked",
+  withFakes(async ({ target }) => {
+    const path = join(newFolder(), "data");
+    mkdirSync(path);
+    writeFileSync(join(path, "meta.properties"), "cluster.id=west\n");
+    target.stub({ describeLogDirs: async () => [{ path }] });
+    target.add("_secrets");
+    target.tables.set(
+      "_secrets",
+      [1, 2, 3].map((byte) => ({
+        key: `secret${byte}`,
+        value: JSON.stringify({ key: parseKeys(keyTextOf(byte))[0]?.id }),
+      })),
+    );
+    const restoreKey = (byte: number) =>
+      loadState(target, { items: {}, files: { "secrets.key": keyTextOf(byte) }, omitted: [] });
+    await restoreKey(1);
+    expect(readFileSync(join(`${path}-services`, "west", "secrets.key"), "utf8")).toBe(keyTextOf(1));
+    expect((await restoreKey(2)).remarks).toMatchObject([
+      { text: expect.stringContaining("the secrets secret3 (secrets.key) was not found in this cluster.") },
     ]);
   }),
 );

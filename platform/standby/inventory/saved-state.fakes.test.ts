@@ -110,3 +110,17 @@ test(
     ]);
   }),
 );
+
+test(
+  "quotas are saved with the whole cluster, and are an omission with some topics",
+  withFakes(async ({ source }) => {
+    source.stub({ describeQuotas: async () => [{ entity: { user: "ana" }, values: { rate: 1 } }] });
+    expect(await saveState(source, { withKeys: false })).toMatchObject({
+      state: { items: { quotas: [[itemKey({ user: "ana" }, "rate"), "1"]] } },
+      omitted: [],
+    });
+    expect((await saveState(source, { withKeys: false, ...someTopics("a") })).omitted).toMatchObject([
+      { subject: "quotas" },
+    ]);
+  }),
+);

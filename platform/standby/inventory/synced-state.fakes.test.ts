@@ -1,9 +1,11 @@
 import { expect, test, vi } from "vitest";
+import { aclKey, stateTopic } from "../base/index.ts";
 import { refusal, withFakes } from "../test-support/fake-cluster.ts";
 import { keyTextOf, serveKeys } from "../test-support/fake-services.ts";
 import { quotaKind } from "./quota-kind.ts";
 import { digestOf, recordShared, sharedWith } from "./shared-items.ts";
-import { someTopics, stateOf } from "./test-support/steps.ts";
+import { inheritShared, moveShared } from "./synced-state.ts";
+import { aclOf, someTopics, stateOf } from "./test-support/steps.ts";
 
 test(
   "only what was really copied counts as shared, and another source's items stay",
@@ -163,5 +165,90 @@ test(
     expect(written).toEqual([]);
     await sync();
     expect(written).toMatchObject([{ keyFiles: [{ name: "app.password", text: "new" }] }]);
+  }),
+);
+
+test(
+  "at a reversal, the old cluster shares exactly what the promoted one has got from it",
+  withFakes(async ({ parts, source, target }) => {
+    const old = await parts();
+    const promoted = await parts(target, source);
+    await recordShared(old.state, "east", "quotas", [
+      ["outdated", "1"],
+      ["both", "1"],
+    ]);
+    await recordShared(promoted.state, "west", "quotas", [["both", "2"]]);
+    await inheritShared(old, promoted.state);
+    expect([...sharedWith(old.state, "east", "quotas")]).toEqual([["both", "2"]]);
+  }),
+);
+
+test(
+  "a new primary takes over the items of its predecessor, unless it has them itself",
+  withFakes(async ({ parts }) => {
+    const { state } = await parts();
+    await recordShared(state, "former", "quotas", [
+      ["moved", "1"],
+      ["both", "1"],
+    ]);
+    await recordShared(state, "east", "quotas", [["both", "2"]]);
+    await moveShared(state, "former", "east");
+    expect(Object.fromEntries(sharedWith(state, "east", "quotas"))).toEqual({ both: "2", moved: "1" });
+    expect(sharedWith(state, "former", "quotas").size).toBe(0);
+  }),
+);
+
+test(
+  "a revoked ACL stays only for another running standby",
+  withFakes(async ({ source, target }) => {
+    const { compare, state, sync } = stateOf(source, target);
+    const needed = "allow ana read topic:a";
+    source.addAcls(needed, "allow bo read topic:a");
+    await sync();
+    expect(target.tables.get(stateTopic)).toHaveLength(2);
+    for (const id of ["east", "north"]) await state.write("standby", [[id, { topicCount: 1 } as never]]);
+    await recordShared(state, "north", "acls", [[aclKey(aclOf(needed)), "digest"]]);
+    source.acls.clear();
+    expect((await compare(/ACLs/))[0]).toContain("still has the ACLs allow User:bo");
+    target.faults["remove-acl"] = refusal;
+    await sync();
+    target.faults = {};
+    await sync();
+    expect([[...target.acls.values()], sharedWith(state, "east", "acls").size]).toEqual([[aclOf(needed)], 0]);
+  }),
+);
+
+test(
+  "the drill names a single missing ACL, equal quotas and the source's tokens, but no offsets",
+  withFakes(async ({ source, target }) => {
+    const { compare } = stateOf(source, target);
+    source.addAcls("allow ana read topic:a");
+    source.add("a");
+    source.commit("g", "a", 0);
+    serveKeys(source, {});
+    source.stub({ describeTokens: async () => [{ owner: "ana", requester: "ana", issuedMs: 0, expiresMs: 9_000 }] });
+    for (const cluster of [source, target])
+      cluster.stub({ describeQuotas: async () => [{ entity: { user: "ana" }, values: { producer_byte_rate: 1 } }] });
+    const verdicts = async () => (await compare(/./)).map((line) => line.split(":")[0]);
+    expect(await verdicts()).toEqual(["problem ACLs", "ok users", "ok quotas", "warning tokens"]);
+    target.faults.acls = "SECURITY_DISABLED";
+    expect(await verdicts()).toEqual(["warning ACLs", "ok users", "ok quotas", "warning tokens"]);
+  }),
+);
+
+test(
+  "the standby loses the offsets of a deleted group once that has no members there",
+  withFakes(async ({ source, target }) => {
+    const { sync } = stateOf(source, target);
+    source.add("a");
+    for (const cluster of [source, target]) cluster.commit("g", "a", 0);
+    await sync();
+    source.groups.clear();
+    target.join("g", "app");
+    await sync();
+    expect(target.changes).toEqual([]);
+    target.group("g").state = "Empty";
+    await sync();
+    expect(target.changes).toEqual(["forget g"]);
   }),
 );

@@ -150,3 +150,23 @@ test(
     expect(await timed(outwaitDeadMembers(await parts()))).toEqual([undefined, 400]);
   }),
 );
+
+test(
+  "services move only with all their topics, whatever happens to topics that are left out",
+  withFakes(async ({ parts, source }) => {
+    for (const name of ["_sql_jobs", "a", "locked"]) source.add(name);
+    source.faults["alter locked"] = refusal;
+    const movesWith = async (...topics: string[]) => movesServices({ ...(await parts()), ...someTopics(...topics) });
+    expect([await movesWith("a"), await movesWith("_sql_jobs"), await movesWith()]).toEqual([false, true, false]);
+  }),
+);
+
+test(
+  "a switch leaves the role of a source without services alone",
+  withFakes(async ({ follow, source }) => {
+    source.write("a");
+    const all = await follow();
+    await promoteWithServices(all, await inspect(all), { copiesAcls: false, ignoresConsumers: false });
+    expect(await roleOf(source)).toBe("primary");
+  }),
+);

@@ -60,3 +60,16 @@ test(
     expect(["a", "b", "c"].map((id) => storedObstacle(state, id))).toEqual(["behind", null, "behind"]);
   }),
 );
+
+test(
+  "a value that is no object is damaged, but a kind of a later release is not",
+  withFakes(async ({ target }) => {
+    target.tables.set(stateTopic, [
+      { key: "cut/a", value: "1" },
+      { key: "cut/b", value: "null" },
+      { key: "later/c", value: "{}" },
+    ]);
+    const { damagedCount, tables } = await readState(target.admin);
+    expect([damagedCount, tables.cut.size]).toEqual([2, 0]);
+  }),
+);

@@ -1,7 +1,7 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { itemKey } from "../inventory/kind.ts";
 import { withFakes } from "../test-support/fake-cluster.ts";
-import { LocalTables, omission, reasonOf } from "./local-tables.ts";
+import { filesOf, LocalTables, omission, reasonOf } from "./local-tables.ts";
 
 test(
   "the catalog is read from where it was left, and anew after an error or in another topic",
@@ -36,3 +36,12 @@ test(
     });
   }),
 );
+
+test("a served file is read from its table's folder, which the catalog must have stored", async () => {
+  const disk = { read: vi.fn() };
+  const table = { name: "t", location: "s3://blumfeld-lake/t", "metadata-location": "s3://blumfeld-lake/t/m" };
+  const range = { start: 1, end: 2 };
+  await filesOf({ ...table, folder: "file:///lake" }, disk).read(table["metadata-location"], range);
+  expect(disk.read).toHaveBeenCalledWith("file:///lake/t/m", range);
+  expect(await filesOf(table, disk).read(table["metadata-location"]).catch(reasonOf)).toContain("in which folder");
+});

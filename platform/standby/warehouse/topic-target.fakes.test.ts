@@ -1,7 +1,8 @@
+import { Delivery } from "@blumfeld/catalog/delivery";
 import { TableWriter } from "@blumfeld/service/topic-table";
 import { expect, test, vi } from "vitest";
 import { outage, refusal, withFakes } from "../test-support/fake-cluster.ts";
-import { TopicTarget } from "./topic-target.ts";
+import { allowLakeTakeOver, TopicTarget } from "./topic-target.ts";
 
 test(
   "each use has one writer, and a refusal is a problem of the table",
@@ -26,5 +27,18 @@ test(
       cause: { code: refusal },
     });
     await expect(files.put({} as never)).rejects.toMatchObject({ code: outage });
+  }),
+);
+
+test(
+  "only a cluster with a catalog is allowed to take the lake over",
+  withFakes(async ({ target }) => {
+    const allow = vi.spyOn(Delivery.prototype, "allowTakeOver").mockResolvedValue();
+    await allowLakeTakeOver(target);
+    expect(target.changes).toEqual([]);
+    target.add("_catalog");
+    await allowLakeTakeOver(target);
+    expect(target.changes).toEqual(["create __lake_files 2x1"]);
+    expect(allow).toHaveBeenCalledOnce();
   }),
 );
