@@ -1,5 +1,6 @@
 import { ApiKey } from "@blumfeld/core/protocol";
 import { expect, test, vi } from "vitest";
+import { checksumOf, type FileHeader } from "../backup/index.ts";
 import { markerOf } from "../base/index.ts";
 import { batchAt } from "../test-support/batches.ts";
 import { type Fakes, outage, withFakes } from "../test-support/fake-cluster.ts";
@@ -10,9 +11,14 @@ import { copyRecords, finishLogs, type RestoredLog } from "./copy-records.ts";
 
 useSmallReadMemory();
 
-async function restoring({ target }: Fakes, files: Buffer[][], fields: Partial<RestoredLog> = {}) {
+async function restoring(
+  { target }: Fakes,
+  files: Buffer[][],
+  fields: Partial<RestoredLog> = {},
+  header: Partial<FileHeader> = {},
+) {
   const backup = new WrittenBackup();
-  for (const batches of files) await backup.add(1, [batches]);
+  for (const batches of files) await backup.add(1, [batches], header);
   const plan = await backup.plan();
   target.add("orders").logs[0]!.end = fields.sentOffset ?? 0;
   await target.refresh();
@@ -114,5 +120,53 @@ test(
     });
     await copy();
     expect(sizes).toEqual([960 * 1024, 144]);
+  }),
+);
+
+test.each([{ startOffset: 1 }, { sentOffset: 1 }])(
+  "a chunk is taken from its middle with %o, and a commit stays one",
+  (fields) =>
+    withFakes(async (fakes) => {
+      const bytes = Buffer.concat([...plain(0, 1), batchOf(2, 1, asCommit)]);
+      const chunks = [[0, 0, 3, bytes.length, checksumOf([bytes]), true] as const];
+      const { copy, offsets } = await restoring(fakes, [[bytes]], { ...fields, endOffset: 3 }, { chunks });
+      await copy();
+      expect([offsets(), markerOf(fakes.target.logOf("orders").batches[1]!)]).toEqual([[1, 2], "commit"]);
+    })(),
+);
+
+test(
+  "a request that has overtaken its predecessor is sent again after that one",
+  withFakes(async (fakes) => {
+    const { copy, offsets } = await restoring(fakes, [plain(0), plain(1), plain(2)]);
+    const expectedEnds: unknown[] = [];
+    intercept(fakes.target, ApiKey.Produce, async ({ topicData }, send) => {
+      expectedEnds.push(topicData[0]!.partitionData[0]!.copy?.endOffset);
+      if (expectedEnds.length === 1) await fakes.wait(10);
+      return send();
+    });
+    const copying = copy();
+    await fakes.wait(5);
+    expect(expectedEnds).toEqual([0, 1]);
+    await copying;
+    expect(offsets()).toEqual([0, 1, 2]);
+  }),
+);
+
+test(
+  "the memory of a file is used again once its requests have ended",
+  withFakes(async (fakes) => {
+    const all = [0, 1, 2, 3, 4, 5, 6];
+    const { backup, copy, offsets } = await restoring(
+      fakes,
+      all.map((offset) => plain(offset)),
+    );
+    const read = vi.spyOn(backup.store, "read");
+    const bufferCount = () => new Set(read.mock.calls.map(([, , memory]) => memory).filter(Boolean)).size;
+    await copy();
+    expect([offsets(), bufferCount()]).toEqual([all, 4]);
+    read.mockClear();
+    await backup.plan();
+    expect(bufferCount()).toBe(3);
   }),
 );

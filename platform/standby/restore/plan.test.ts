@@ -290,3 +290,105 @@ test("a cut between transactions is a guess unless their producer was steady at 
   const guess = [{ subject: "transactions", kind: "doubtful", text: expect.stringContaining("producers 7 ends") }];
   expect(await Promise.all([0, 1, 2, 3].map(problemsWith))).toMatchObject([guess, [], [], guess]);
 });
+
+test("an older generation has its own end and epochs, but the newest one says who the source is", async () => {
+  const older = await twoRuns("delete", batchOf(1, 2_000));
+  const newer = new WrittenBackup("delete", older.store);
+  newer.generation = 2;
+  const source = { clusterId: "next", sourceAddresses: ["next"], intervalMs: 5 };
+  await newer.add(100_000, [], { ...source, leaderEpochMax: 9 });
+  expect(await older.plan(9_500)).toMatchObject({
+    ...source,
+    leaderEpochMax: 3,
+    remarks: [expect.stringContaining("last file is from 1970-01-01T00:00:09.000Z")],
+  });
+  expect(endsOf(await older.plan(2_000))).toEqual([2, 0]);
+  await expect(older.plan(9_500, { topics: ["typo"] })).rejects.toThrow("as of 1970-01-01T00:00:09.500Z");
+});
+
+test("only the groups come from an earlier exact checkpoint, and all else from the moment", async () => {
+  const backup = new WrittenBackup();
+  const state = { items: {}, files: {}, omitted: [] };
+  const acls = [aclOf("allow ana read topic:orders")];
+  await backup.add(1_000, [[batchOf(0, 500)]], { ...groupAt(0), cut: { isExact: true, offsetProducers: [] } });
+  await backup.add(2_000, [[batchOf(1, 1_500, inTransaction)]], {
+    ...groupAt(1),
+    cut: { isExact: false, offsetProducers: [] },
+    topics: [{ ...backup.topic, name: "young", number: 1 }],
+    inventory: { state, omitted: [{ subject: "users", kind: "doubtful", text: "No users." }] },
+    acls,
+    brokerCount: 3,
+  });
+  const plan = await backup.plan(null, { excluded: ["young"] });
+  expect(plan).toMatchObject({
+    ...groupAt(0),
+    acls,
+    brokerCount: 3,
+    omissions: ["No users."],
+    unchosenTopics: ["young"],
+    remarks: [],
+  });
+  expect(plan.state).toEqual(state);
+});
+
+test.each([
+  { before: "orders", after: "other", stableEnd: 0 },
+  { before: "other", after: "orders", stableEnd: 0 },
+  { before: "other", after: "other", stableEnd: 2 },
+])(
+  "work that commits offsets is kept up to $stableEnd if a group reads $before and then $after",
+  async ({ after, before, stableEnd }) => {
+    const backup = new WrittenBackup();
+    const reading = (topic: string) => ({
+      cut: { isExact: true, offsetProducers: [7] },
+      groups: [{ id: "g", isShare: false, positions: [{ topic, partition: 0, offset: 0, metadata: "" }] }],
+    });
+    await backup.add(1_000, [], reading(before));
+    await backup.add(3_000, [[batchOf(0, 1_500, inTransaction), batchOf(1, 1_600, asCommit)]], reading(after));
+    await backup.add(4_000);
+    expect((await backup.plan(2_000)).topics[0]?.partitions[0]).toMatchObject({ endOffset: 2, stableEnd });
+  },
+);
+
+test("the files on the way to a checkpoint count as its own, and its deletions have not happened yet", async () => {
+  const backup = new WrittenBackup("compact");
+  const ancestors = [{ id: "parent", ends: [1] }];
+  await backup.add(1_000, [[batchOf(0, 500)]], groupAt(0));
+  await backup.add(8_000, [[batchOf(1, 2_000)]], { isCheckpoint: false });
+  backup.starts[0] = 1;
+  await backup.add(9_000, [[batchOf(2, 3_000), batchOf(3, 8_000)]], {
+    ...groupAt(2),
+    topics: [
+      { ...backup.topic, ancestors },
+      { ...backup.topic, name: "later", number: 1 },
+    ],
+  });
+  expect(await backup.plan(5_000)).toMatchObject({
+    ...groupAt(0),
+    topics: [{ ancestors, partitions: [{ startOffset: 0, endOffset: 3 }, { endOffset: 0 }] }],
+    files: [{ sequence: 0 }, { sequence: 1 }, { sequence: 2 }],
+    remarks: [],
+  });
+});
+
+test.each([
+  ["orders", [{ number: 0 }]],
+  ["young", [{ number: 0 }, { number: 1, partitions: [{ startOffset: 4, endOffset: 5 }, { endOffset: 0 }] }]],
+])("a topic %s from between the checkpoints is restored only if its name was free", async (name, topics) => {
+  const backup = new WrittenBackup();
+  await backup.add(1_000);
+  const gone = { ...backup.topic, goneMs: 9_000 };
+  backup.topic = { ...backup.topic, name, number: 1 };
+  backup.starts[0] = 4;
+  await backup.add(9_000, [[batchOf(4, 2_000)]], { topics: [gone, backup.topic] });
+  expect((await backup.plan(5_000)).topics).toMatchObject(topics);
+});
+
+test("a transaction that has long been open sets the groups back by one checkpoint only", async () => {
+  const backup = new WrittenBackup();
+  await backup.add(1_000, [[batchOf(0, 500, inTransaction), batchOf(1, 500), batchOf(2, 500)]], groupAt(1));
+  expect((await backup.plan()).remarks).toEqual([expect.stringContaining("from the first checkpoint"), inexactRemark]);
+  await backup.add(2_000, [], groupAt(2));
+  await backup.add(3_000, [[batchOf(3, 2_500, { ...inTransaction, producerId: 8 })]], groupAt(3));
+  expect(await backup.plan()).toMatchObject({ ...groupAt(2), topics: [{ partitions: [{ stableEnd: 0 }, {}] }] });
+});

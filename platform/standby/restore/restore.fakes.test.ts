@@ -1,5 +1,6 @@
 import { expect, test, vi } from "vitest";
 import type { BackupTopic } from "../backup/index.ts";
+import { itemKey } from "../inventory/kind.ts";
 import { aclOf, problemLines } from "../inventory/test-support/steps.ts";
 import { readState, restoreOwner, StateWriter } from "../state/index.ts";
 import { type Fakes, refusal, startMs, withFakes } from "../test-support/fake-cluster.ts";
@@ -325,5 +326,39 @@ test(
     await backup.add(6, [], { warehouse });
     await expect(backup.plan()).rejects.toThrow("The lake table lost cannot be restored");
     expect(read.mock.calls.filter(([name]) => !name.startsWith("000001/"))).toEqual([]);
+  }),
+);
+
+test(
+  "named topics bring only their own groups' settings, and raise the producer ids",
+  withFakes(async (fakes) => {
+    const items = { "group-settings": ["g", "other"].map((id) => [itemKey(id, "name"), "=1"] as const) };
+    await carryOut(fakes, await written(), {
+      isWhole: false,
+      state: { items, files: {}, omitted: [] },
+      producerIdMax: 5_000_000,
+    });
+    expect(fakes.target.changes.filter((line) => /^alter (?!orders)/.test(line))).toEqual([
+      "alter blumfeld.producer.id.min=7000000",
+      "alter g name=1",
+    ]);
+  }),
+);
+
+test(
+  "a topic that a broker shows late is adjusted too, and a right one is left alone",
+  withFakes(async (fakes) => {
+    const { target } = fakes;
+    const backup = await written();
+    const right = (await backup.plan()).topics[0]!;
+    const settings = { own: {}, inherited: { "retention.bytes": "9" } };
+    const others = ["early", "late"].map((name, at) => ({ ...right, name, number: at + 1, settings }));
+    target.faults["describe late"] = "UNKNOWN_TOPIC_OR_PARTITION";
+    target.healAfter(220);
+    await carryOut(fakes, backup, { topics: [right, ...others] });
+    expect(target.changes.filter((line) => /^alter (?!.*blumfeld)/.test(line))).toEqual([
+      "alter early retention.bytes=9",
+      "alter late retention.bytes=9",
+    ]);
   }),
 );
