@@ -2,9 +2,11 @@ import { expect, test, vi } from "vitest";
 import { stateTopic } from "../base/index.ts";
 import { problemLines } from "../inventory/test-support/steps.ts";
 import { StoreFailure } from "../stores/index.ts";
-import { type Fakes, outage, refusal, startMs, withFakes } from "../test-support/fake-cluster.ts";
+import { type Fakes, outage, refusal, startMs, wholeId, withFakes } from "../test-support/fake-cluster.ts";
+import { serveKeys } from "../test-support/fake-services.ts";
+import { WrittenBackup } from "../test-support/written-backup.ts";
 import { Backup, type BackupOptions } from "./backup.ts";
-import { fileName } from "./backup-file.ts";
+import { fileName, readHeader } from "./backup-file.ts";
 import { listGenerations } from "./contents.ts";
 import { MarkWriter, readMark } from "./newest-mark.ts";
 import { removeGeneration } from "./removal.ts";
@@ -288,5 +290,113 @@ test(
     create.mockRejectedValue(noSpace);
     source.timers.after(1_500, () => backup.stop());
     expect(await timed(backup.run())).toEqual([noSpace.message, 2_000]);
+  }),
+);
+
+const headerOf = ({ store }: Fakes, generation: number, sequence: number) =>
+  readHeader(store, { generation, sequence });
+
+test(
+  "a running backup continues a single run, records its interval, and moves the mark while it is idle",
+  withFakes(async (fakes) => {
+    const { source, store, wait } = fakes;
+    source.write("a");
+    await once(fakes);
+    const backup = await open(fakes);
+    void backup.run();
+    await wait(1_001);
+    const bytesBefore = (await store.read(fileName({ generation: 1, sequence: 0 })))?.length;
+    expect([await headerOf(fakes, 1, 0), await headerOf(fakes, 1, 1)]).toMatchObject([
+      { intervalMs: null },
+      { intervalMs: 1_000, bytesBefore },
+    ]);
+    expect([await readMark(store), backup.status]).toMatchObject([
+      { sequence: 1, atMs: startMs + 1_000 },
+      { isStopped: false },
+    ]);
+  }),
+);
+
+test(
+  "a single run takes a second round only if the first is not enough for a restore, and never a third",
+  withFakes(async (fakes) => {
+    const { source } = fakes;
+    const roundCount = async (afterRound: () => void) => {
+      const onProgress = vi.fn(afterRound);
+      await (await open(fakes)).runOnce(onProgress);
+      return onProgress.mock.calls.length;
+    };
+    expect(await roundCount(() => {})).toBe(1);
+    source.transact("a");
+    expect(await roundCount(() => source.transact("a"))).toBe(2);
+  }),
+);
+
+test(
+  "a single run shows the loss that it has found, and a later one does not",
+  withFakes(async (fakes) => {
+    fakes.source.write("a");
+    await once(fakes);
+    fakes.source.write("a", 2).start = 2;
+    expect([(await once(fakes)).notices, (await once(fakes)).notices]).toMatchObject([[{ subject: "gap:a-0" }], []]);
+  }),
+);
+
+test.each([true, false])("keys are saved only in an encrypted store (encrypted: %s)", (isEncrypted) =>
+  withFakes(async (fakes) => {
+    serveKeys(fakes.source, { "ca.pem": "ca" });
+    Object.assign(fakes.store, { isEncrypted });
+    await once(fakes);
+    expect((await headerOf(fakes, 1, 0)).inventory?.state.files).toEqual(isEncrypted ? { "ca.pem": "ca" } : {});
+  })(),
+);
+
+test(
+  "only a successor may use another cluster's place, and it begins its own generation",
+  withFakes(async (fakes) => {
+    const former = new WrittenBackup("delete", fakes.store);
+    former.topic = { ...former.topic, topicId: wholeId as never };
+    await former.add(1);
+    await expect(open(fakes)).rejects.toThrow("has the backup of the cluster shop");
+    fakes.source.add("orders").ancestors = `${wholeId}:0`;
+    await once(fakes);
+    expect(await filesIn(fakes)).toBe("1:1 2:1");
+  }),
+);
+
+test(
+  "a backup stops when another cluster has begun the next generation",
+  withFakes(async (fakes) => {
+    const backup = await open(fakes);
+    await Object.assign(new WrittenBackup("delete", fakes.store), { generation: 2 }).add(1);
+    await expect(backup.run()).rejects.toThrow("the cluster shop has continued");
+  }),
+);
+
+test(
+  "the current generation is written until its successor can be restored, also after a restart",
+  withFakes(async (fakes) => {
+    const { source, wait } = fakes;
+    source.write("a");
+    await once(fakes);
+    source.faults.fetch = outage;
+    for (const beginsGeneration of [true, false]) {
+      const backup = await open(fakes, { beginsGeneration });
+      const running = backup.run();
+      await wait(1);
+      expect(backup.checkpointMs).toBe(startMs);
+      backup.stop();
+      await running;
+    }
+  }),
+);
+
+test(
+  "a damaged successor is replaced by a new one",
+  withFakes(async (fakes) => {
+    await once(fakes);
+    await fakes.store.create(fileName({ generation: 2, sequence: 0 }), [Buffer.from("damaged")]);
+    await once(fakes);
+    expect(await filesIn(fakes)).toBe("1:2 2:1 3:1");
   }),
 );

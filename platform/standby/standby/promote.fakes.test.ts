@@ -315,3 +315,48 @@ test(
     expect(counts).toEqual([0]);
   }),
 );
+
+test(
+  "a source that refuses to become read-only is switched, and members can be ignored",
+  withFakes(async ({ follow, source }) => {
+    source.write("a");
+    source.join("g", "app", "a");
+    source.faults.alter = refusal;
+    const all = await follow();
+    const promoted = await promotePlanned(all, await inspect(all), { copiesAcls: false, ignoresConsumers: true });
+    expect(promoted).toMatchObject({ topics: ["a"], isSourceReadOnly: false });
+  }),
+);
+
+test(
+  "the standby's cut no longer counts while a switch copies the last records",
+  withFakes(async ({ follow, source }) => {
+    source.write("a");
+    const all = await follow();
+    await all.state.write("cut", [["east", { obstacle: null, hasJournal: false }]]);
+    const cutCounts: number[] = [];
+    const onProgress = () => cutCounts.push(all.state.tables.cut.size);
+    await promotePlanned(all, await inspect(all), { copiesAcls: false, ignoresConsumers: false, onProgress });
+    expect(cutCounts).toEqual([0]);
+  }),
+);
+
+test(
+  "a forced switch records where the aborted transactions begin, and that the journal is missing",
+  withFakes(async (fakes) => {
+    const { follow, source, target } = fakes;
+    for (const name of ["a", "b"]) source.write(name, 2);
+    const { state } = await follow();
+    const topics = ["a", "b"].map((name) => ({ name, behindCount: 0 }));
+    await state.write("standby", [["east", { topicCount: 2, topics, knowsCuts: true } as never]]);
+    await state.write("cut", [["east", { obstacle: null, hasJournal: true }]]);
+    target.logOf("a").openFrom = 1;
+    target.stored.get("a")!.ancestors = `${wholeId}:0`;
+    expect((await forced(fakes, "a")).problems[0]?.text).toContain("may be incomplete or be repeated");
+    expect(target.stored.get("a")?.configs["blumfeld.ancestors"]).toMatch(/^east1:2\/1/);
+    const topicCount = async () => (await state.read()).tables.standby.get("east")?.topicCount;
+    expect(await topicCount()).toBe(1);
+    await forced(fakes, "b");
+    expect(await topicCount()).toBe(0);
+  }),
+);
