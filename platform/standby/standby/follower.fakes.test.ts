@@ -3,7 +3,7 @@ import { expect, test, vi } from "vitest";
 import { keyOf } from "../base/index.ts";
 import { itemKey } from "../inventory/kind.ts";
 import { problemLines, someTopics } from "../inventory/test-support/steps.ts";
-import { outage, refusal, wholeId, withFakes } from "../test-support/fake-cluster.ts";
+import { outage, refusal, withFakes } from "../test-support/fake-cluster.ts";
 import { WarehouseCopy } from "../warehouse/warehouse-copy.ts";
 import { noteReversal } from "./fail-back.ts";
 import { Follower } from "./follower.ts";
@@ -241,18 +241,17 @@ test(
 );
 
 test.each([
-  { ancestors: wholeId, dropped: ["second"] },
-  { ancestors: `${wholeId}:0`, dropped: [] },
-  { ancestors: wholeId.replace("B", "C"), dropped: [] },
-])("a fail-back lasts only while another topic still follows the source: $ancestors", ({ ancestors, dropped }) =>
+  { follows: "cluster:east:east1", dropped: ["second"] },
+  { follows: "", dropped: [] },
+  { follows: "cluster:north:1", dropped: [] },
+])("a fail-back lasts only while another topic still follows the source: $follows", ({ dropped, follows }) =>
   withFakes(async ({ follow, source, target }) => {
-    source.add("other", { givenId: wholeId });
-    for (const name of ["first", "second"]) source.add(name);
+    for (const name of ["other", "first", "second"]) source.add(name);
     const all = await follow();
     await noteReversal(all);
-    target.stored.get("other")!.ancestors = ancestors;
+    target.stored.get("other")!.configs["blumfeld.follows"] = follows;
+    for (const name of ["first", "second"]) source.stored.delete(name);
     const drop = async (name: string) => {
-      source.stored.delete(name);
       const follower = new Follower({ ...all, ...someTopics(`${name}*`) });
       await follower.compare();
       return follower.dropRemovedTopics();
