@@ -24,7 +24,6 @@ import { damageFileName, fileNameOffset, fileSuffix, partitionFile } from "./fil
 import { EpochCheck } from "./health/epoch-check.ts";
 import { IndexCheck } from "./health/index-check.ts";
 import type { LogInventory } from "./health/log-inventory.ts";
-import { StartCheck } from "./health/start-check.ts";
 import { LeaderEpochCache } from "./leader-epoch-cache.ts";
 import { type LogPlace, LogState, writePlainFile } from "./log-state.ts";
 import { PartitionLog } from "./partition-log.ts";
@@ -32,6 +31,7 @@ import { BatchOrder, type OffsetGap } from "./segment/batch-order.ts";
 import { isSuperfluous, soundSpans } from "./segment/holes.ts";
 import { relativeOffsetMax, Segment } from "./segment/segment.ts";
 import { checkBatches, HeaderWalk, type Reading, readNow, writeAgain } from "./segment/segment-reader.ts";
+import { StartCheck } from "./start-check.ts";
 
 export interface LoadOptions {
   readonly hadCleanShutdown: boolean;

@@ -22,6 +22,7 @@ import {
   readInt64,
 } from "../../model/index.ts";
 import { decompressedBytesMax } from "../append/append-validation.ts";
+import { discardSegment, swapSegments } from "../append/segment-swap.ts";
 import { fileSuffix } from "../files/file-names.ts";
 import type { LogState } from "../log-state.ts";
 import { abortedEntries } from "../read/log-read.ts";
@@ -34,7 +35,6 @@ import { CleanedTransactions } from "./cleaned-transactions.ts";
 import { OffsetMap, offsetMapSlotBytes } from "./offset-map.ts";
 import type { CleanerPace } from "./pace.ts";
 import { RemovalGate } from "./removal-gate.ts";
-import { discardSegment, swapSegments } from "./segment-swap.ts";
 
 /** Thrown if the log was truncated, moved or closed during the compaction. Nothing is lost: the next compaction begins again. */
 export class CleaningAborted extends Error {

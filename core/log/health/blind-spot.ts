@@ -1,5 +1,5 @@
 // Corrects a running log's producers when the holes that a recovery has crossed are repaired, given up or deleted.
-import { halfSwapped } from "../cleaner/segment-swap.ts";
+import { halfSwapped } from "../append/segment-swap.ts";
 import type { LogState } from "../log-state.ts";
 
 /** No append may be queued. If the disk fails, the directory goes offline, and the next start does this. */

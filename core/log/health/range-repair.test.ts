@@ -76,7 +76,8 @@ test("a power failure at any rename of a repair leaves the old segment or the ne
 });
 
 test("a range that is given up lets readers pass, also those of a peer that has lost a part of it", async () => {
-  const [replica, other] = [await damagedAt([8, 10, 12]), await damagedAt([10])];
+  const replica = await damagedAt([8, 10, 12]);
+  const other = await damagedAt([10]);
   await giveUpRange(replica.log, rangeOf(8, 14));
   await other.repairFrom(replica);
   for (const one of [replica, other]) {
@@ -100,7 +101,8 @@ test.each([
 });
 
 test("after a recovery across a damaged marker, its transaction stays unstable until the repair", async () => {
-  const [replica, sound] = [await new TestReplica().start(), await new TestReplica().start()];
+  const replica = await new TestReplica().start();
+  const sound = await new TestReplica().start();
   for (const one of [replica, sound]) one.transact("dcd|adc");
   await replica.restart("crash", () => replica.flip(fileOf(3), 70));
   await replica.restart("stop");
@@ -124,7 +126,8 @@ test.each([
 });
 
 test("aborted records that a less compacted copy brings back are still aborted", async () => {
-  const [replica, sound] = [await new TestReplica(compact).start(), await new TestReplica(compact).start()];
+  const replica = await new TestReplica(compact).start();
+  const sound = await new TestReplica(compact).start();
   for (const one of [replica, sound]) one.transact("dcd|adc|d");
   replica.log.updateConfig({ ...replica.config, segmentBytes: 230 });
   await replica.manager.cleanerTick();
@@ -253,7 +256,8 @@ async function withBadSectors(failureCount: number): Promise<TestReplica> {
 }
 
 test("unreadable sectors are repaired, and a passing error is no damage", async () => {
-  const [replica, sound] = [await withBadSectors(Number.POSITIVE_INFINITY), await withBadSectors(2)];
+  const replica = await withBadSectors(Number.POSITIVE_INFINITY);
+  const sound = await withBadSectors(2);
   expect([replica.log.damage.map(({ cause }) => cause), sound.ranges]).toEqual([["unreadable", "unreadable"], []]);
   expect(replica.disk.status(fileOf(0, ".damage.deleted"))).toBeNull();
   const rest = replica.ranges.slice(1);

@@ -1,7 +1,7 @@
 // Fills a hole: writes a new segment beside the damaged one, syncs it, and swaps it in as compaction does. Until then the
 // old bytes stay in use, and a crash leaves one of the two.
 import { batchIsControl, batchProducerId, type Offset } from "../../model/index.ts";
-import { swapSegmentNow } from "../cleaner/segment-swap.ts";
+import { swapSegmentNow } from "../append/segment-swap.ts";
 import type { PartitionLog } from "../partition-log.ts";
 import { type AbortedEntry, decodeAborted, encodeAborted } from "../segment/aborted-entries.ts";
 import { type Hole, isSuperfluous, type OffsetRange, soundSpans } from "../segment/holes.ts";

@@ -8,7 +8,7 @@ import {
   storedNextOffset,
   storedSizeAt,
 } from "../../model/index.ts";
-import { discardSegment } from "../cleaner/segment-swap.ts";
+import { discardSegment } from "../append/segment-swap.ts";
 import { fileSuffix } from "../files/file-names.ts";
 import { type AbortedEntry, decodeAborted } from "../segment/aborted-entries.ts";
 import type { ByteSpan, Hole } from "../segment/holes.ts";

@@ -59,7 +59,7 @@ export const damageBugs: readonly ClusterBug[] = [
         "read",
         (original) =>
           function (...args) {
-            const found = original.apply(this, args) as ReturnType<PartitionLog["read"]>;
+            const found = original.call(this, ...args) as ReturnType<PartitionLog["read"]>;
             const isOfGroups = String(this.path).includes("__consumer_offsets");
             return isOfGroups && found.kind === "slice" ? withFittingChecksums(found) : found;
           },
@@ -87,7 +87,7 @@ export const damageBugs: readonly ClusterBug[] = [
         (original) =>
           function (...args) {
             (this.forCleaner as PartitionLog["forCleaner"]).isGapless = true;
-            return original.apply(this, args);
+            return original.call(this, ...args);
           },
       ),
   },

@@ -1,18 +1,18 @@
 // Compares a log's files at a start with what is known about them, by names and sizes, and finds the holes of the segments
 // that differ. Only those are read.
-import { batchHeaderBytes, type Offset, storedSizeAt } from "../../model/index.ts";
-import { encodePartitionMetadata } from "../files/checkpoint-files.ts";
-import { damageFileName, fileNameOffset, fileSuffix, offsetFileName, partitionFile } from "../files/file-names.ts";
-import { differsInOneBit } from "../files/sealed-file.ts";
-import { LeaderEpochCache } from "../leader-epoch-cache.ts";
-import type { LoadOptions } from "../log-loader.ts";
-import { type LogState, writePlainFile } from "../log-state.ts";
-import type { DamagedRange, Hole } from "../segment/holes.ts";
-import { Segment } from "../segment/segment.ts";
-import type { Reading } from "../segment/segment-reader.ts";
-import { surveySegment } from "../segment/segment-survey.ts";
-import { EpochCheck } from "./epoch-check.ts";
-import { abortedChecksum, exceedsInventory, type LogInventory, shortSegments } from "./log-inventory.ts";
+import { batchHeaderBytes, type Offset, storedSizeAt } from "../model/index.ts";
+import { encodePartitionMetadata } from "./files/checkpoint-files.ts";
+import { damageFileName, fileNameOffset, fileSuffix, offsetFileName, partitionFile } from "./files/file-names.ts";
+import { differsInOneBit } from "./files/sealed-file.ts";
+import { EpochCheck } from "./health/epoch-check.ts";
+import { abortedChecksum, exceedsInventory, type LogInventory, shortSegments } from "./health/log-inventory.ts";
+import { LeaderEpochCache } from "./leader-epoch-cache.ts";
+import type { LoadOptions } from "./log-loader.ts";
+import { type LogState, writePlainFile } from "./log-state.ts";
+import type { DamagedRange, Hole } from "./segment/holes.ts";
+import { Segment } from "./segment/segment.ts";
+import type { Reading } from "./segment/segment-reader.ts";
+import { surveySegment } from "./segment/segment-survey.ts";
 
 const pieceBytes = 64 * 1024;
 /** Batch headers have shorter runs of zeros. */

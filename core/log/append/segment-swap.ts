@@ -11,10 +11,10 @@
 // The sync between 3 and 4 is needed if there are several old segments: without it, a crash could leave the cleaned segment under its final name beside an old
 // one with the same offsets. It is also needed if the cleaned segment is empty, because that one has no indexes that would replace the old ones.
 import { DiskError } from "../../base/index.ts";
-import { noteFailure } from "../append/pending-writes.ts";
 import { fileSuffix } from "../files/file-names.ts";
 import type { LogState } from "../log-state.ts";
 import type { Segment } from "../segment/segment.ts";
+import { noteFailure } from "./pending-writes.ts";
 
 /**
  * Replaces the segments `originals` by their compacted copy `cleaned`, which must be written, closed and synced. If this function rejects with DiskError, the
