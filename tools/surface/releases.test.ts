@@ -10,3 +10,9 @@ test("a connector may get new settings, but must keep each old one with its type
     "old.txt: export @blumfeld/connectors shopSink: SinkConnector port: number",
   ]);
 });
+
+test("the strings of a setting's union may change places, but none may go", () => {
+  const promised = new Map([["old.txt", [sink('mode: "a" | "b" | "c"')]]]);
+  expect(brokenPromises([sink('mode: "c" | "a" | "b"')], promised)).toEqual([]);
+  expect(brokenPromises([sink('mode: "c" | "a"')], promised)).toHaveLength(1);
+});

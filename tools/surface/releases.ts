@@ -26,9 +26,13 @@ function withNewNames(line: string): string {
 
 const connectorType = /^(export \S+ \w+: (?:Source|Sink)Connector)<\{ (.*); \}>$/;
 
+/** The compiler prints a union of strings in the order in which it first met each of them, in any file. */
+const withSortedUnions = (line: string): string =>
+  line.replace(/"\w+"( \| "\w+")+/g, (union) => union.split(" | ").sort().join(" | "));
+
 /** A connector's type becomes a line for each of its settings, so that it may get new ones, in any order. */
 function promisesOf(line: string): string[] {
-  const [, connector, settings] = connectorType.exec(line) ?? [];
+  const [, connector, settings] = connectorType.exec(withSortedUnions(line)) ?? [];
   return settings?.split("; ").map((setting) => `${connector} ${setting.replace(/^readonly /, "")}`) ?? [line];
 }
 
