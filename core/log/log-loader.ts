@@ -409,19 +409,13 @@ export class LogLoader {
       state.rebuildProducers(segment.baseOffset, false);
       return yield* this.recoverSegment(segment, end, isUnsure);
     }
-    // No successor contradicts the offset of the log's last batch. But it is wrong if the log should end where it would without the gap.
     if (
       gap !== null &&
       segment === state.active &&
-      state.config.follows === "" &&
-      !state.config.cleanupPolicy.compact &&
-      this.options.cleanedOffset === undefined
-    ) {
-      const gaplessEnd = endOffset - (gap.endOffset - gap.nextOffset);
-      const isLast = !isIncomplete && segment.find(endOffset - 1)?.position === gap.position;
-      order.isGapWrong ||=
-        isLast && [this.options.recoveryPoint, this.options.highWatermark].includes(gaplessEnd as Offset);
-    }
+      !isIncomplete &&
+      segment.find(endOffset - 1)?.position === gap.position
+    )
+      order.isGapWrong ||= this.check.isLastGapWrong(gap, endOffset);
     const isKept = !isUnsure && !isSuperseded && segment !== state.active;
     if (gap !== null && order.isGapWrong && !isKept) return yield* this.recoverBefore(segment, end, gap, isUnsure);
     if (gap !== null && gap.position < segment.sizeBytes && !state.config.cleanupPolicy.compact)

@@ -9,6 +9,7 @@ import { abortedChecksum, exceedsInventory, type LogInventory, shortSegments } f
 import { LeaderEpochCache } from "./leader-epoch-cache.ts";
 import type { LoadOptions } from "./log-loader.ts";
 import { type LogState, writePlainFile } from "./log-state.ts";
+import type { OffsetGap } from "./segment/batch-order.ts";
 import type { DamagedRange, Hole } from "./segment/holes.ts";
 import { Segment } from "./segment/segment.ts";
 import type { Reading } from "./segment/segment-reader.ts";
@@ -17,6 +18,9 @@ import { surveySegment } from "./segment/segment-survey.ts";
 const pieceBytes = 64 * 1024;
 /** Batch headers have shorter runs of zeros. */
 const zeroRun = Buffer.alloc(20);
+
+/** The ends of a smaller gap often differ in one bit by chance. */
+const flippedGapMin = 16n;
 
 export class StartCheck {
   /** The options of the load, corrected by the inventory. */
@@ -91,6 +95,19 @@ export class StartCheck {
       hole.startOffset < hole.endOffset && hole.endOffset <= this.options.highWatermark;
     const torn = holes.findIndex((hole) => doubtful.includes(hole) && !(isDecay && isCommitted(hole)));
     segment.holes = torn < 0 ? holes : holes.slice(0, torn);
+  }
+
+  /** No successor contradicts the offset of a log's last batch, so the checkpoints must judge a gap before it. */
+  isLastGapWrong(gap: OffsetGap, endOffset: number): boolean {
+    const { cleanedOffset, highWatermark, recoveryPoint } = this.options;
+    const { cleanupPolicy, follows } = this.state.config;
+    if (follows !== "") return false;
+    const changedBits = BigInt(gap.endOffset) ^ BigInt(gap.nextOffset);
+    const isOneBit = changedBits >= flippedGapMin && (changedBits & (changedBits - 1n)) === 0n;
+    // Compaction spares the active segment, so a real gap there was copied from a log that has the batch too.
+    if (isOneBit && Math.max(highWatermark, recoveryPoint) < endOffset) return true;
+    const gaplessEnd = (endOffset - (gap.endOffset - gap.nextOffset)) as Offset;
+    return !cleanupPolicy.compact && cleanedOffset === undefined && [recoveryPoint, highWatermark].includes(gaplessEnd);
   }
 
   private isDamage(segment: Segment, hole: Hole): boolean {

@@ -68,18 +68,21 @@ test("after a crash, the first batch of an epoch gets that epoch back", async ()
   expect([replica.content(), replica.log.leaderEpochs]).toEqual([peer.content(), peer.log.leaderEpochs]);
 });
 
-test("after a crash, a compacted log does not end with a batch whose successor contradicts its offset", async () => {
-  const replica = await TestReplica.filled(compact);
-  replica.log.release();
-  replica.flip(fileOf(16), pairBytes + 7, 6);
-  await replica.start();
-  expect(replica.log.logEndOffset).toBe(18);
-});
+test.each([1, 3])(
+  "after a crash, a compacted log ends before its batch %i, whose offset has flipped",
+  async (index) => {
+    const replica = await TestReplica.filled(compact);
+    replica.log.release();
+    replica.flip(fileOf(16), index * pairBytes + 7, 6);
+    await replica.start();
+    expect(replica.log.logEndOffset).toBe(16 + 2 * index);
+  },
+);
 
 test("a follower that gives up a last batch with too high an offset continues where that batch belonged", async () => {
   const replica = await TestReplica.filled(compact);
   replica.log.release();
-  replica.flip(fileOf(16), 3 * pairBytes + 7, 6);
+  for (const bit of [5, 6]) replica.flip(fileOf(16), 3 * pairBytes + 7, bit);
   await replica.start();
   truncateToLastBatch(replica.log, 30 as Offset);
   expect(replica.log.logEndOffset).toBe(22);

@@ -84,11 +84,12 @@ export class Stage {
 
   /** Stops or kills the nodes, all at the same moment. */
   async takeDown(nodes: readonly ClusterNode[], isClean = this.world.chance(0.5)): Promise<void> {
+    const processes = nodes.map(({ process }) => process);
     for (const node of nodes) {
       this.world.trace.add(`${node.name} is ${isClean ? "stopped" : "killed"}`);
       if (!isClean || !node.stop(() => {})) node.kill();
     }
-    await this.until(() => (nodes.some(({ process }) => process !== null) ? "a node has not stopped" : null));
+    await this.until(() => (processes.some((process) => process?.isAlive) ? "a node has not stopped" : null));
   }
 
   async startAll(): Promise<void> {
