@@ -213,7 +213,9 @@ export class QuorumReplica implements MetadataQuorum, ReplicatedLog {
         ? role.described(nowMs)
         : core.voters.map(({ directoryId, id }) => ({ id, directoryId, ...silent }));
     const observers = role instanceof Leader ? core.observers.described(nowMs) : [];
-    return { leader: core.leader, highWatermark: core.highWatermark, voters, observers, nodes: core.voters };
+    // A starting node takes this for all the metadata, and sets aside the partitions that it lacks.
+    const highWatermark = role instanceof Leader ? role.highWatermarkForReaders : core.highWatermark;
+    return { leader: core.leader, highWatermark, voters, observers, nodes: core.voters };
   }
 
   // --- requests of other nodes -------------------------------------------------------------------
