@@ -37,7 +37,11 @@ export class Accounts implements Load {
   }
 
   async judge(readAll: (topic: string) => Promise<readonly FoundRecord[]>): Promise<void> {
-    const [wrong] = this.book.wrongKeys(await readAll(accountsTopic));
+    const wrongKeys = async () => this.book.wrongKeys(await readAll(accountsTopic));
+    const first = await wrongKeys();
+    // A reader misses a tombstone that compaction removes while it reads. A key that is really back stays so.
+    const again = first.length === 0 ? [] : await wrongKeys();
+    const wrong = first.find((text) => !text.includes("was deleted") || again.includes(text));
     if (wrong !== undefined) throw new InvariantBroken(wrong);
   }
 }
