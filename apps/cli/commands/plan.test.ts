@@ -129,11 +129,12 @@ test("a topic may collide with one that the file deletes before", async () => {
   }
 });
 
+const properties = {
+  "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+  "allow.everyone.if.no.acl.found": "true",
+};
+
 test("a user with few permissions is refused before the first change", async () => {
-  const properties = {
-    "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-    "allow.everyone.if.no.acl.found": "true",
-  };
   await using own = await startBroker({ storage: "memory", port: 0, properties });
   const run = (...args: string[]) => runBlumWith({ environment: { BLUM_BOOTSTRAP: own.bootstrap } }, ...args);
   const acls = ["topic:kept", "topic:foreign", "cluster"].map((what) => `allow User:ANONYMOUS describe ${what}`);
@@ -141,10 +142,22 @@ test("a user with few permissions is refused before the first change", async () 
   expect((await run("apply", file)).error).toBe("");
   expect((await run("backup", "start", join(folder, "backup"), "--once", "-b", broker.bootstrap)).code).toBe(0);
   writeFileSync(file, "topics: { mine: {}, foreign: {}, kept: absent }\nacls: [allow User:a read topic:mine]");
-  expect((await run("apply", file)).error).toMatch(
-    /topic foreign: .*needs Delete.*needs an administrator.*nothing was changed/s,
-  );
+  expect((await run("apply", file)).error).toMatch(/topic foreign: .*needs an administrator.*nothing was changed/s);
   expect((await run("restore", join(folder, "backup"), "--yes")).error).toContain("a restore needs an administrator");
+  writeFileSync(file, "topics: { mine: {}, kept: absent }");
+  expect((await run("apply", file)).error).toMatch(/topic kept: .*0 of 2 changes were made/s);
+});
+
+test("Delete on the cluster suffices to delete a topic", async () => {
+  await using own = await startBroker({ storage: "memory", port: 0, properties });
+  const acls = ["describe topic:old", "delete cluster"].map((what) => `allow User:ANONYMOUS ${what}`);
+  for (const state of [{ topics: { old: {} }, acls }, { topics: { old: "absent" } }]) {
+    writeFileSync(file, JSON.stringify(state));
+    expect(await blum("apply", file, "-b", own.bootstrap)).toMatchObject({
+      error: "",
+      out: expect.stringContaining("old"),
+    });
+  }
 });
 
 test("the file in docs/operations.md", async () => {

@@ -10,6 +10,8 @@ export interface PlannedChange {
   readonly details: readonly string[];
   /** What prevents this change until the user edits the file or alters the cluster. Missing if the change can be made. */
   readonly obstacle?: string;
+  /** Whether only an attempt can show that the user has the permission. */
+  readonly mayBeDenied?: boolean;
   /** Rejects if the cluster would refuse the change. Changes nothing. */
   validate?(admin: Admin): Promise<void>;
   make(admin: Admin): Promise<void>;

@@ -1,5 +1,5 @@
 // Finds the topics that have to be created, deleted or changed so that the cluster is in the desired state.
-import { type Admin, KafkaError, type TopicDescription } from "@blumfeld/client";
+import type { Admin, TopicDescription } from "@blumfeld/client";
 import { followsSetting } from "@blumfeld/core/model";
 import { throwRefused } from "../base/refused-items.ts";
 import type { Absent, DesiredTopic } from "./desired-state.ts";
@@ -49,18 +49,9 @@ export async function topicChanges(
 
 function deletion({ authorizedOperations, name }: TopicDescription): PlannedChange {
   const make = async (admin: Admin): Promise<void> => throwRefused(await admin.deleteTopics([name]));
-  const validate = async (admin: Admin): Promise<void> => {
-    if (isPermitted(authorizedOperations, "delete")) return;
-    // Delete on the cluster suffices too. Brokers do not report that permission, so an administrator may try.
-    const cluster = await admin.describeCluster({ includeAuthorizedOperations: true });
-    if (isPermitted(cluster.authorizedOperations, "alter")) return;
-    throw new KafkaError({
-      code: "TOPIC_AUTHORIZATION_FAILED",
-      message: "this needs Delete on the topic",
-      retriable: false,
-    });
-  };
-  return { action: "delete", kind: "topic", name, details: ["with all its records"], make, validate };
+  // Delete on the cluster suffices too, and brokers do not report that permission.
+  const mayBeDenied = !isPermitted(authorizedOperations, "delete");
+  return { action: "delete", kind: "topic", name, details: ["with all its records"], make, mayBeDenied };
 }
 
 function creation(name: string, { configs, partitions, replicationFactor }: DesiredTopic): PlannedChange {

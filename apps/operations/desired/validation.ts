@@ -5,7 +5,10 @@ import type { PlannedChange } from "./planned-change.ts";
 /** Kafka cannot validate changes of these kinds. They all need Alter on the cluster. */
 const accessKinds: readonly string[] = ["acl", "team", "user"];
 
-/** Returns the changes, with an obstacle in those that the cluster would refuse. */
+/**
+ * Returns the changes, with an obstacle in those that the cluster would refuse. Those that may be denied come first.
+ * They all need the same permission, so nothing has changed yet if the user lacks it.
+ */
 export async function validated(admin: Admin, changes: readonly PlannedChange[]): Promise<PlannedChange[]> {
   const cluster = await admin.describeCluster({ includeAuthorizedOperations: true });
   const mayAlter = isPermitted(cluster.authorizedOperations, "alter");
@@ -19,7 +22,7 @@ export async function validated(admin: Admin, changes: readonly PlannedChange[])
         : await refusalOf(admin, change, results));
     results.push(obstacle === null ? change : { ...change, obstacle });
   }
-  return results;
+  return [...results.filter((one) => one.mayBeDenied), ...results.filter((one) => !one.mayBeDenied)];
 }
 
 /** If the broker does not report the permitted operations, all count as permitted. */
