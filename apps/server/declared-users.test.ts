@@ -18,7 +18,7 @@ const usersOf = (logins: readonly string[]) =>
     })),
   );
 
-test("each start sends what has changed since the last one that succeeded", async () => {
+function formattedNode() {
   const ports = { disk: new MemoryDisk(), random: seededRandom(1), logger: silentLogger };
   const records = firstAccessRecords({ users: usersOf(["x1", "a1", "b1"]).slice(1) }, ports.random);
   formatStorage({
@@ -40,6 +40,17 @@ test("each start sends what has changed since the last one that succeeded", asyn
     await applyDeclaredUsers(node as unknown as MetadataNode, usersOf(logins), ports);
     return sent;
   };
+  return { ports, start };
+}
+
+test("the users of a node that was formatted by hand stay", async () => {
+  const { start } = formattedNode();
+  expect(await start(["c1"])).toEqual(["- +c", "- +c"]);
+  expect(await start([])).toEqual(["-c +", "-c +"]);
+});
+
+test("each start sends what has changed since the last one that succeeded", async () => {
+  const { ports, start } = formattedNode();
   expect(await start([])).toEqual([]);
   expect(await start(["a1", "b1"])).toEqual([]);
   expect(await start([], ErrorCode.CLUSTER_AUTHORIZATION_FAILED)).toEqual(["-a,b +"]);

@@ -34,7 +34,7 @@ export async function applyDeclaredUsers(
   const directory = node.settings.shape.metadataLogDirectory;
   const isRemembered = disk.status(`${directory}/${fileName}`) !== null;
   if (!isRemembered && users.length === 0) return;
-  const former = isRemembered ? rememberedIn(disk, directory) : formattedIn(disk, directory);
+  const former = isRemembered ? rememberedIn(disk, directory) : formattedIn(ports, directory, users);
   const deletions = former.filter((credential) => !users.some((user) => isOf(user, credential)));
   const upsertions = users
     .filter((user) => !former.some((credential) => isOf(user, credential) && hasPassword(user, credential, random)))
@@ -73,11 +73,25 @@ function rememberedIn(disk: Disk, directory: string): Credential[] {
   }
 }
 
-/** Declared users get both mechanisms when the node is formatted. One with a single mechanism was added otherwise. */
-function formattedIn(disk: Disk, directory: string): Credential[] {
+/**
+ * The users that were declared when the node was formatted. Declared users get both mechanisms. If none of those is
+ * declared now, they may as well be from `storage format --add-scram`, so they stay.
+ */
+function formattedIn(
+  { disk, logger }: UserPorts,
+  directory: string,
+  users: readonly ScramUserSpecification[],
+): Credential[] {
   const records = readBootstrap(disk, directory);
   const all = records === null || "kind" in records ? [] : credentialsIn(records);
-  return all.filter((one) => all.some((other) => other !== one && other.name === one.name));
+  const paired = all.filter((one) => all.some((other) => other !== one && other.name === one.name));
+  if (paired.some((credential) => users.some((user) => isOf(user, credential)))) return paired;
+  for (const user of new Set(paired.map(({ name }) => name)))
+    logger.warn(
+      { user },
+      `${user} is not a declared user, but keeps any SCRAM login; remove it with \`blum user\` if it is outdated`,
+    );
+  return [];
 }
 
 function isOf({ mechanism, name }: ScramUserSpecification, credential: Credential): boolean {

@@ -65,10 +65,8 @@ export function removeZooKeeper(pairs: Pairs): string | null {
 export function refuseFirstOfSeveral(pairs: Pairs, environment: CliIo["environment"]): void {
   const isSet = (name: string): boolean => Boolean(environment[`KAFKA_${name}`] || environment[`KAFKA_CFG_${name}`]);
   if (!isSet("ZOOKEEPER_CONNECT")) return;
-  const first = isSet("OFFSETS_TOPIC_REPLICATION_FACTOR") ? /^[a-z_-]+[_-]0+(\.|$)/i : /^[a-z_-]+(0+|[_-]0*1)(\.|$)/i;
-  const host = advertisedHosts(pairs).find(
-    (each) => first.test(each) || isLaterBroker(each.split(".")[0]!, pairs, [-1, 0, 1]),
-  );
+  const first = isSet("OFFSETS_TOPIC_REPLICATION_FACTOR") ? /^[a-z_-]+[_-]0+$/i : /^[a-z_-]+(0+|[_-]0*1)$/i;
+  const host = advertisedHosts(pairs).find((each) => first.test(each) || isLaterBroker(each, pairs, [-1, 0, 1]));
   if (host !== undefined) throw severalBrokers(signOfHost(host), pairs);
 }
 

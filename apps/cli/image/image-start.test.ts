@@ -145,7 +145,7 @@ const ofZooKeeper = (host: string) => ({
   KAFKA_CFG_ADVERTISED_LISTENERS: `PLAINTEXT://${host}:9092`,
 });
 
-test.each(["kafka-0", "kafka-1", "kafka-2", "kafka0", "broker_01", "kafka-0.brokers", "kafka-2.brokers"])(
+test.each(["kafka-0", "kafka-1", "kafka-2", "kafka0", "broker_01"])(
   "%s is one of several brokers of the ZooKeeper era",
   (host) => expect(() => prepare(ofZooKeeper(host))).toThrow(`${host} seems to be one of several`),
 );
@@ -154,7 +154,7 @@ test("a numbered broker starts if it shows that it is alone, or has run before",
   const single = { KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR: "1" };
   expect(() => prepare({ ...ofZooKeeper("kafka-0"), ...single })).toThrow("one of several");
   expect(() => {
-    prepare(ofZooKeeper("kafka1"));
+    for (const host of ["kafka1", "node3.corp", "node-1.corp"]) prepare(ofZooKeeper(host));
     prepare({ ...ofZooKeeper("kafka-1"), ...single });
     prepare({ ...ofZooKeeper("kafka-0"), ...broker });
     const { dataDirectory } = prepare({ KAFKA_ADVERTISED_LISTENERS: "PLAINTEXT://kafka-0:9092", CLUSTER_ID: "id" });
