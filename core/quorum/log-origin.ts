@@ -2,6 +2,7 @@
 // same beginning as this node's. The first batches of a cluster that was founded twice differ, at least in their time.
 
 import { iterateBatches, type Offset } from "../model/index.ts";
+import { DeliberateStop } from "./base/deliberate-stop.ts";
 import type { QuorumLog } from "./base/quorum-log.ts";
 import { wholeBatches } from "./healing/sound-batches.ts";
 
@@ -25,7 +26,7 @@ export function committedOrigin(log: QuorumLog): number | null {
 export function expectOrigin(origin: number, records: Buffer | null, leaderId: number, path: string): void {
   const [first] = wholeBatches(records ?? Buffer.alloc(0));
   if (first === undefined || first.baseOffset !== 0 || first.crc === origin) return;
-  throw new Error(
+  throw new DeliberateStop(
     `the metadata log of controller ${leaderId} has another beginning than ${path}, so controllers with empty disks ` +
       "have begun a new cluster with this cluster's id. This node keeps its data and stops. To continue the old " +
       "cluster, stop those controllers, empty their directories, and start them after one that has its old disk",

@@ -137,11 +137,13 @@ export class QuorumCore {
     this.allowance = new EpochAllowance(options.clock);
     this.role = new Unattached(this);
     this.highWatermark = options.log.setHighWatermark(loaded.snapshotEnd.endOffset as Offset);
-    // In a dynamic quorum a new disk has a new directory id, and so is not taken for the old voter.
-    const mayBeWiped = this.kraftVersion === 0 && this.isVoter && this.logEnd.endOffset === 0;
+    // In a dynamic quorum a new disk has a new directory id, and so is not taken for the old voter. But the id outlasts
+    // the metadata folder. A controller that knows no voters may therefore be one, and be asked for its vote.
+    const knowsNoVoters = options.isController !== false && this.voters.length === 0;
+    const mayBeWiped = this.logEnd.endOffset === 0 && (knowsNoVoters || (this.kraftVersion === 0 && this.isVoter));
     const peerIds = this.peerIds ?? [];
     // A dynamic voter that has lost its whole folder knows no voters, so it never knows that it has heard of all logs.
-    const otherVoterIds = this.isIncomplete && peerIds.length === 0 ? [unknownVoterId] : peerIds;
+    const otherVoterIds = knowsNoVoters || (this.isIncomplete && peerIds.length === 0) ? [unknownVoterId] : peerIds;
     const { clock, logger } = options;
     const waitMs = this.settings.emptyVoterWaitMs;
     this.emptyVoter = mayBeWiped || this.isIncomplete ? new EmptyVoter({ otherVoterIds, waitMs, clock, logger }) : null;

@@ -3,6 +3,7 @@
 
 import { DiskError, type TimerHandle } from "../../base/index.ts";
 import { fileSuffix, offsetFileName } from "../../log/index.ts";
+import { DeliberateStop } from "../base/deliberate-stop.ts";
 import type { SnapshotId } from "../base/metadata-quorum.ts";
 import { snapshotFileName } from "../base/snapshot-id.ts";
 import type { QuorumCore } from "../quorum-core.ts";
@@ -76,7 +77,7 @@ export class MetadataHealer {
     options.logger.error({ path }, "a file of the metadata is damaged or missing: it is written again");
     if (options.disk.status(path) !== null) keepCopy(options, path);
     write();
-    this.onRepaired(this.entry(0, 0, `${path} is damaged or missing`));
+    this.onRepaired(this.entry(0, 0, `${path} was found damaged or missing`));
   }
 
   async close(): Promise<void> {
@@ -88,7 +89,7 @@ export class MetadataHealer {
   private stopFor(path: string, offset: number): never {
     const { log, memory, options } = this.core;
     writeCommitMark(options.disk, log.path, { ...memory.mark, storedEnd: log.logEndOffset });
-    throw new Error(
+    throw new DeliberateStop(
       `${path} is damaged at offset ${offset}. Start this node again: it then repairs the file from the other controllers`,
     );
   }
@@ -103,7 +104,7 @@ export class MetadataHealer {
       { path, offset: startOffset },
       "a file of the metadata is damaged or missing: this node replaces it by a snapshot of the metadata in its memory",
     );
-    this.open.set(path, this.entry(startOffset, endOffset, `${path} is damaged or missing`));
+    this.open.set(path, this.entry(startOffset, endOffset, `${path} was found damaged or missing`));
     this.uncopied.push(path);
     if (core.role instanceof Leader && core.role.isDispensable) core.toResigned(core.role.successors());
     this.attempt();

@@ -1,6 +1,7 @@
 // Quorums that are founded again or fork, and the nodes that know better.
 import { expect, test } from "vitest";
 import { firstSegment, folder, onlySnapshots, TestQuorum } from "../test-support/test-quorum.ts";
+import { OtherHistory } from "./history-guard.ts";
 
 const all = ["alpha", "bravo", "charlie"];
 
@@ -136,4 +137,25 @@ test("an uncommitted record of an epoch with two leaders is truncated", async ()
   await quorum.stop(one, two);
   await quorum.start(one, two);
   expect([three.problem, three.files.get(firstSegment)]).toEqual([null, one.files.get(firstSegment)]);
+});
+
+test("another history is no bug, so commands print it without a stack trace", () => {
+  expect(new OtherHistory(folder, "why")).toMatchObject({ nextStep: "", message: expect.stringContaining("--join") });
+});
+
+test("a voter that has lost even the list of voters does not elect one that lacks a commit", async () => {
+  const quorum = await TestQuorum.founded();
+  const leader = quorum.leader!;
+  const [behind, wiped] = quorum.voters.filter((node) => node !== leader);
+  await quorum.stop(behind!);
+  await quorum.commit("delta");
+  await quorum.stop(leader, wiped!);
+  wiped!.restore();
+  quorum.options = { staticVoters: null, bootstrapServers: [{ id: leader.id, host: "localhost", port: 0 }] };
+  await quorum.start(wiped!);
+  quorum.options = {};
+  await quorum.start(behind!);
+  expect([wiped!.problem, quorum.leader?.id]).toEqual([null, undefined]);
+  await quorum.start(leader);
+  expect(behind!.names).toEqual([...all, "delta"]);
 });

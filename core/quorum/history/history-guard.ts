@@ -3,6 +3,7 @@
 // history cannot go on, so a single node with a wrong disk does not stop a sound majority.
 import { MalformedMessage } from "../../base/index.ts";
 import { ApiKey, ErrorCode } from "../../protocol/index.ts";
+import { DeliberateStop } from "../base/deliberate-stop.ts";
 import { Lineage } from "../base/lineage.ts";
 import { majorityOf } from "../base/voter-set.ts";
 import type { QuorumCore } from "../quorum-core.ts";
@@ -20,13 +21,13 @@ const keysWithLineage: readonly ApiKey[] = [
 ];
 
 /** Ends a node whose metadata contradicts that of the quorum. */
-export class OtherHistory extends Error {
+export class OtherHistory extends DeliberateStop {
   override name = "OtherHistory";
   constructor(path: string, reason: string) {
     super(
       `the committed metadata in ${path} contradicts that of the controllers: ${reason}. This node keeps its data ` +
-        "and stops. `blum cluster recover --config FILE` continues the cluster from this disk. With --join, this " +
-        "node joins the controllers' cluster instead, and brings its topics along",
+        "and stops. With `blum cluster recover --config FILE --join`, it joins the controllers' cluster and brings " +
+        "its topics along. Without --join, the command continues the cluster from this disk instead",
     );
   }
 }
