@@ -28,9 +28,9 @@ export async function lossHolders(
     io.error(`lost offsets ${place} are unknown: ${plainText(reason)}\n`);
   try {
     const survey = await withAdmin(io, { ...flags, timeout: `${clusterSecondsMax}` }, surveyDamage);
-    // The usual list has what this user may see, and what this cluster can tell.
+    // The usual list has what this cluster can tell.
     for (const { brokerId, cause, reason } of survey.unchecked)
-      if (cause === "failed" || flags.of !== undefined) warn(`on broker ${brokerId}`, reason);
+      if (cause === "failed" || cause === "denied" || flags.of !== undefined) warn(`on broker ${brokerId}`, reason);
     return [...groupBy(lossesOf(survey), partitionOf)].map(([name, ranges]) => ({
       kind: "partition",
       name,

@@ -3,7 +3,7 @@ import type { DamagedRange } from "@blumfeld/client";
 import { expect, test } from "vitest";
 import { surveyDamage } from "./damage-survey.ts";
 import { type GiveUpRequest, planGiveUp } from "./give-up.ts";
-import { damageAdmin, range } from "./test-support/damage-admin.ts";
+import { damageAdmin, denial, range } from "./test-support/damage-admin.ts";
 
 async function plan(ranges: DamagedRange[], more: Partial<GiveUpRequest> = {}) {
   const survey = await surveyDamage(damageAdmin([[{ ranges }], [{ ranges }]]));
@@ -27,3 +27,12 @@ test.each([
 ] as const)("a range that is %s is refused with %j", async (state, more, message) => {
   await expect(plan([range(state)], more)).rejects.toThrow(message);
 });
+
+test.each([denial, new Error("late")])(
+  "a broker that could not be asked does not count as sound: %s",
+  async (error) => {
+    const survey = await surveyDamage(damageAdmin([[{}], [], [error]]));
+    const request = { partition: "orders-0", startOffset: 10, endOffset: 20, isForced: false };
+    expect(() => planGiveUp(survey, request)).toThrow(`broker 3 could not be asked for its damage: ${error.message}`);
+  },
+);

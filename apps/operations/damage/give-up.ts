@@ -34,6 +34,12 @@ export function planGiveUp(survey: DamageSurvey, request: GiveUpRequest): Broker
       "start the other controllers, or see `blum cluster recover --help`",
     );
   const ranges = unreadableIn(survey, request);
+  const unasked = survey.unchecked.find(({ cause }) => cause === "denied" || cause === "failed");
+  if (ranges.length === 0 && unasked !== undefined)
+    throw new OperationFailure(
+      `broker ${unasked.brokerId} could not be asked for its damage: ${unasked.reason}`,
+      unasked.cause === "denied" ? "ask an administrator, who has Alter on the cluster" : "try again",
+    );
   if (ranges.length === 0)
     throw new OperationFailure(
       `no broker reports such damage in ${request.partition}`,

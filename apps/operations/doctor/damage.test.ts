@@ -12,7 +12,10 @@ const lines = async (...args: Parameters<typeof damageAdmin>) =>
 test("it vouches only for brokers that can tell", async () => {
   expect(await lines([[{}], [{}]])).toEqual(["ok: no damage is known on 2 brokers"]);
   expect(await lines([[{}], [null], []])).toEqual(["ok: no damage is known on 1 broker; 2 more cannot tell"]);
-  expect(await lines([[null], [denial]])).toEqual([]);
+  expect(await lines([[null]])).toEqual([]);
+  expect(await lines([[denial], [denial]])).toEqual([
+    "warning: could not be checked: this needs Describe on the cluster",
+  ]);
   expect(await lines([[{}], [new Error("late")]])).toEqual(["warning: broker 2 could not be asked: late"]);
 });
 

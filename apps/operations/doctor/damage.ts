@@ -28,10 +28,18 @@ const listStep = "`blum cluster scrub --status` lists the offsets";
 
 export async function checkDamage(admin: DamageAdmin, nowMs: number): Promise<Finding[]> {
   const survey = await surveyDamage(admin);
-  // Other checks report stopped brokers and missing permissions.
+  // Other checks report stopped brokers.
   const unknown = survey.unchecked
     .filter(({ cause }) => cause === "failed")
     .map(({ brokerId, reason }) => warning(check, `broker ${brokerId} could not be asked: ${reason}`, "try again"));
+  if (survey.unchecked.some(({ cause }) => cause === "denied"))
+    unknown.push(
+      warning(
+        check,
+        "could not be checked: this needs Describe on the cluster",
+        "ask an administrator to run `blum doctor`",
+      ),
+    );
   const findings = [...(await damageFindings(admin, survey, nowMs)), ...unknown];
   if (findings.length > 0 || survey.brokers.length === 0) return findings;
   const others = survey.unchecked.length === 0 ? "" : `; ${survey.unchecked.length} more cannot tell`;
@@ -97,7 +105,7 @@ function strayFindings({ brokerId, strayFolders }: BrokerDamage): Finding[] {
     warning(
       "stray folders",
       `broker ${brokerId} has ${bytes} bytes of records that the cluster does not use, in ${paths}`,
-      "if a topic is missing, stop the broker and run `blum cluster recover --config FILE --adopt`; otherwise delete the folders",
+      "they may have the last copy of a missing topic, or of records that a topic has lost; before you delete them, stop the broker and see what `blum cluster recover --config FILE --adopt` lists",
     ),
   ];
 }

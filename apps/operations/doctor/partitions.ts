@@ -159,7 +159,7 @@ class ReplicaCheck {
         problem(
           check,
           `${tooFew.count} partitions have fewer in-sync replicas than min.insync.replicas and refuse writes with acks=all: ${tooFew}`,
-          "start the missing brokers, or move the replicas: `blum cluster reassign`",
+          "start the missing brokers, or move the replicas: `blum cluster reassign`. If all brokers run, see whether `blum cluster scrub --status` lists lost offsets, which replicas cannot copy",
         ),
       );
     if (lacking.count > 0)
