@@ -5,7 +5,11 @@ import { StartRefused } from "./start-refused.ts";
 /** Kafka's name for the lock file of a log directory. */
 export const lockFileName = ".lock";
 
-export function lockDirectory(disk: Disk, path: string): DiskLock {
+export function lockDirectory(
+  disk: Disk,
+  path: string,
+  nextStep = "stop that broker, or choose another directory with --data",
+): DiskLock {
   disk.makeDirectory(path);
   const file = `${path}/${lockFileName}`;
   const lock = disk.lock(file);
@@ -14,6 +18,6 @@ export function lockDirectory(disk: Disk, path: string): DiskLock {
   throw new StartRefused(
     "directory-in-use",
     `${path} is in use: another broker holds its ${lockFileName}${holder === null ? "" : ` (${holder})`}`,
-    "stop that broker, or choose another directory with --data",
+    nextStep,
   );
 }

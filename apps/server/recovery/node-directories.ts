@@ -29,7 +29,7 @@ export function claimDirectories(
         `${path} belongs to node ${found.nodeId} of cluster ${found.clusterId}, not to node ${shape.nodeId} of ${clusterId}`,
         "give each node's own server.properties, with directories of its own",
       );
-    locks.push(lockDirectory(disk, path));
+    locks.push(lockDirectory(disk, path, "stop that node, and run this command again"));
   }
   if (clusterId !== undefined) return clusterId;
   throw new StartRefused(

@@ -202,6 +202,16 @@ test("metadata counts up to its damage, and the topics behind it are adopted", (
   expect(pending().topics[0]!.configs).toContainEqual({ name: "retention.ms", value: "-1" });
 });
 
+test.each([
+  [false, { "retention.ms": "7" }],
+  [true, { "retention.ms": "-1", "retention.bytes": "-1" }],
+])("retention is off if later metadata is lost (%s)", (isDamaged, configs) => {
+  const { disk, recover } = nodeWith();
+  if (isDamaged) disk.flipBit(`${live}/${segment}`, metadataLog.indexOf("deleted"), 0);
+  expect(recover().losses.join().includes("orders (retention.ms=7)")).toBe(isDamaged);
+  expect(Object.fromEntries(new StoredMetadata(disk, live).image.configs.topic("orders"))).toEqual(configs);
+});
+
 test("without metadata, a node needs partitions", () => {
   const empty = nodeWith({});
   const full = nodeWith({ "__consumer_offsets-3": topicId });

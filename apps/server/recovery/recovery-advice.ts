@@ -1,4 +1,5 @@
 // Tells the operator what a recovery does with each partition, what it loses, and what to do afterwards.
+import { counted } from "@blumfeld/core/base";
 import { type FoundFolder, pathOf } from "./partition-folders.ts";
 import type { RecoveryPlan } from "./recovery-plan.ts";
 import type { PartitionOutcome, PartitionReport } from "./recovery-report.ts";
@@ -36,7 +37,7 @@ export function partitionReports({ adoptions, image, rebuilt }: RecoveryPlan): P
 }
 
 export function lossesOf(
-  { adoptions, mode, nodeId, stored }: RecoveryPlan,
+  { adoptions, mode, nodeId, stored, suspended }: RecoveryPlan,
   rows: readonly PartitionReport[],
 ): string[] {
   const unset = adoptions.filter(({ areConfigsKnown, outcome }) => outcome !== "left" && !areConfigsKnown);
@@ -48,17 +49,16 @@ export function lossesOf(
       : `Whatever only other nodes got after ${new Date(stored.writtenMs).toISOString()}: records, commits, topics, users and ACLs.`;
   return present([
     mode === "rebuild" && later,
-    lost > 0 && `All records of ${lost} partitions, unless another disk has them.`,
-    behind > 0 && `The last records of ${behind} partitions in which node ${nodeId} was not in sync.`,
+    lost > 0 && `All records of ${counted(lost, "partition")}, unless another disk has them.`,
+    behind > 0 && `The last records of ${counted(behind, "partition")} in which node ${nodeId} was not in sync.`,
     mode === "join" &&
       `The users, ACLs, quotas and settings that only node ${nodeId} knows, and its groups' offsets if the cluster has its own.`,
     mode === "join" &&
       "This node's part in partitions that the cluster has continued. It copies them again, and keeps its own as stray folders.",
     unset.length > 0 &&
       `The settings of ${unset.map(({ name }) => name).join(", ")}, and any partitions above those listed. Retention is off until you set it.`,
-    mode === "rebuild" &&
-      stored.seenOffset > stored.endOffset &&
-      "Settings return to their earlier values, so a retention that was raised since may delete records at the start. Copy the directories first.",
+    suspended.length > 0 &&
+      `Settings return to their earlier values. A retention may have been raised, so it is off in the topics from this disk until you set it again. The last known values are: ${suspended.join(", ")}. A topic that was compacted then is compacted again.`,
     ...stored.problems.map((problem) => `Damaged metadata: ${problem}.`),
   ]);
 }

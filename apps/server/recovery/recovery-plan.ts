@@ -13,6 +13,7 @@ import { type FoundFolder, findFolders } from "./partition-folders.ts";
 import { type RebuiltPartition, type Remains, rebuildPartitions, topicOf } from "./rebuilt-metadata.ts";
 import type { RecoveryOptions } from "./recovery-report.ts";
 import { StoredMetadata } from "./stored-metadata.ts";
+import { suspendRetention } from "./suspended-retention.ts";
 
 export interface RecoveryPlan extends Remains {
   readonly mode: RecoveryOptions["mode"];
@@ -26,6 +27,8 @@ export interface RecoveryPlan extends Remains {
   readonly rebuilt: readonly RebuiltPartition[];
   readonly adoptions: readonly PlannedTopic[];
   readonly nextProducerId: number;
+  /** The topics whose retention is turned off, with their former values. */
+  readonly suspended: readonly string[];
 }
 
 const refusal = (message: string, nextStep: string): StartRefused => new StartRefused("unsupported", message, nextStep);
@@ -45,6 +48,7 @@ export function planRecovery(
   const stored = current.seenOffset > 0 ? current : (kept.find(({ endOffset }) => endOffset > 0) ?? current);
   const { image } = stored;
   if (image.features.metadataVersion <= 0) bootstrap(disk, settings, image);
+  const suspended = mode !== "adopt" && stored.seenOffset > stored.endOffset ? suspendRetention(image) : [];
   const images = [image, ...kept.map((each) => each.image)];
   const folders = findFolders(disk, isBroker ? logDirectories.filter((path) => disk.status(path) !== null) : []);
   if (mode === "rebuild" && stored.endOffset === 0 && folders.length === 0)
@@ -71,6 +75,7 @@ export function planRecovery(
     controller,
     stored,
     rebuilt,
+    suspended,
     isDynamic: stored.voterIds !== null || (controller.shape.isController && staticIds.length === 0),
     voterIds: stored.voterIds ?? staticIds,
     adoptions: planAdoptions({ settings, options, random, stored, images }, offered),
