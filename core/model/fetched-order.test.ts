@@ -19,6 +19,8 @@ test.each([
   ["a gap that nothing confirms yet", [0, 4], 0, 20, 1, false],
   ["a gap before less than a header", [0, 4, 8], 17, 20, 1, false],
   ["a gap before the only batch", [4], 0, 20, 1, false],
+  ["a gap behind an outdated high watermark", [0, 4], 0, 2, 1, false],
+  ["the only batch, behind a gap and an outdated high watermark", [4], 0, 1, 1, false],
   ["a gap without a high watermark", [0, 4], 0, -1, 2, false],
   ["an offset beyond the high watermark", [0, 3], 0, 4, 1, true],
   ["an offset that is too high", [0, 3, 4], 0, 20, 1, true],
@@ -27,4 +29,9 @@ test.each([
   const records = Buffer.concat(offsets.map(batch));
   const order = fetchedOrder(records.subarray(0, records.length - cutBytes), 1, highWatermark);
   expect(order).toEqual({ sizeBytes: count * batch(0).length, isMisplaced });
+});
+
+test.each([2, 3, 4])("batches before the fetch offset %i do not hold back the only new one", (from) => {
+  const records = Buffer.concat([batch(0), batch(4)]);
+  expect(fetchedOrder(records, from, 20)).toEqual({ sizeBytes: records.length, isMisplaced: false });
 });

@@ -21,6 +21,8 @@ export function fetchedOrder(records: Buffer, from: number, highWatermark: numbe
   let at = 0;
   /** Where the previous batch begins if offsets are missing before it, so that its own may be too high. */
   let doubtfulAt: number | null = null;
+  /** Where the offsets before the previous batch end. */
+  let gapStart = from;
   while (hasHeaderAt(records, at)) {
     // For a compressed message of the old formats this is the last offset, so a gap before it means nothing.
     const baseOffset = batchBaseOffset(records, at);
@@ -28,13 +30,15 @@ export function fetchedOrder(records: Buffer, from: number, highWatermark: numbe
     const size = wholeSizeAt(records, at);
     if (size < 0) return { sizeBytes: at, isMisplaced: false };
     doubtfulAt = baseOffset > next && !isOldMessage(records, at) ? at : null;
+    gapStart = Math.max(next, from);
     next = storedNextOffset(records, at);
     at += size;
   }
   if (doubtfulAt === null || highWatermark < 0 || next === highWatermark) return { sizeBytes: at, isMisplaced: false };
-  if (next > highWatermark) return { sizeBytes: doubtfulAt, isMisplaced: true };
-  // The next fetch brings the last batch again, with its successor. If it has come alone, nothing can confirm it.
-  return { sizeBytes: doubtfulAt === 0 ? at : doubtfulAt, isMisplaced: false };
+  // A high watermark that leaves no room for the batch at any offset is outdated, and proves nothing.
+  if (next > highWatermark && highWatermark > gapStart) return { sizeBytes: doubtfulAt, isMisplaced: true };
+  // The next fetch brings the last batch again, with its successor. If it is the only new one, nothing can confirm it.
+  return { sizeBytes: gapStart === from ? at : doubtfulAt, isMisplaced: false };
 }
 
 /** Whether the whole batch at `at` has a later leader epoch than its successor, so that one of the two is wrong. */
