@@ -39,6 +39,8 @@ export class FetchItem {
   /** True while the partition's records are being read from remote storage. The response waits for them. */
   isAwaited = false;
   divergingEpoch: { epoch: number; endOffset: number } | null = null;
+  /** For a follower that fetches below removed tombstones or markers. */
+  removals: { endOffset: number; isLeaderDamaged: boolean } | null = null;
   /**
    * The id of the replica from which the consumer should fetch instead of this one (KIP-392). The response then has no records. -1: the consumer should fetch
    * from this replica.
@@ -81,6 +83,7 @@ export class FetchItem {
     this.pointers = null;
     this.isAwaited = false;
     this.divergingEpoch = null;
+    this.removals = null;
     this.preferredReadReplica = -1;
     this.records = null;
     this.lent = null;
@@ -146,6 +149,7 @@ export class FetchItem {
       preferredReadReplica: this.preferredReadReplica,
       records: this.lent ?? this.records ?? noRecords,
       pointers: this.pointers,
+      removals: this.removals,
       soundStartOffset: this.errorCode === ErrorCode.CORRUPT_MESSAGE ? this.lostEndOffset : -1,
       ...(this.divergingEpoch === null ? {} : { divergingEpoch: this.divergingEpoch }),
       ...(currentLeader === undefined ? {} : { currentLeader }),

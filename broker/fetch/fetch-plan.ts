@@ -207,6 +207,7 @@ function readItem(
     item.abortedTransactions = null;
     return;
   }
+  if (bounds.replicaId >= 0) item.removals = removalsBehind(item.fetchOffset, log);
   if (guide.pointersOf !== undefined) {
     // The limit for one partition does not apply: each further fetch would cost another read of the bucket.
     const offered = guide.pointersOf(
@@ -272,4 +273,11 @@ function hasDiverged(item: FetchItem, partition: Partition): boolean {
   if (known.epoch >= item.lastFetchedEpoch && known.endOffset >= item.fetchOffset) return false;
   item.divergingEpoch = { epoch: known.epoch, endOffset: known.endOffset };
   return true;
+}
+
+function removalsBehind(fetchOffset: number, log: PartitionLog): FetchItem["removals"] {
+  const { endOffset } = log.forCleaner.removals;
+  // An offset above what is committed is left from before an unclean election, and must not empty a replica in sync.
+  if (endOffset <= fetchOffset || endOffset > Math.max(log.highWatermark, log.cleanedOffset ?? 0)) return null;
+  return { endOffset, isLeaderDamaged: log.damage.length > 0 };
 }

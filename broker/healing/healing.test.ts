@@ -388,7 +388,13 @@ test("the permission to read allows a complaint, and nothing else", async () => 
 });
 
 test.each([
-  [[1], [{ state: "given-up", startOffset: 0n, endOffset: 12n }]],
+  [
+    [1],
+    [
+      { state: "lost", startOffset: 0n, endOffset: 8n },
+      { state: "lost", startOffset: 8n, endOffset: 12n },
+    ],
+  ],
   [[1, 2], []],
 ])("a missing folder of the replicas %j is a loss only without a peer", async (replicas, ranges) => {
   await start(replicas);
@@ -400,5 +406,7 @@ test.each([
   disk.rename(path, "/away");
   disk.syncDirectory("/data0");
   await cluster.restart(1);
+  if (replicas.length === 1) expect(cluster.log(1, "t").logEndOffset).toBe(12);
+  await until("the verdict", () => cluster.partition(1, "t").lostRanges.length === ranges.length);
   expect((await report(1)).ranges).toMatchObject(ranges);
 });

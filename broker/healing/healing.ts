@@ -1,8 +1,6 @@
 // Puts together what finds and repairs damage in a broker's replicas, with its metrics. docs/design/self-healing.md has
 // the design.
 import { sum } from "@blumfeld/core/base";
-import type { LogTrouble } from "@blumfeld/core/log";
-import type { Partition } from "../partition/partition.ts";
 import type { BrokerParts } from "../parts.ts";
 import { Complaints } from "./complaints.ts";
 import { HealingJournal, type ReportedRange } from "./healing-journal.ts";
@@ -62,32 +60,12 @@ export class Healing {
   start(): void {
     const { logManager, partitions } = this.parts;
     this.journal.load();
-    const shortLogs = new Map<string, LogTrouble["missing"]>(
-      logManager.health.shortLogs.map(({ missing, topicPartition: { partition, topic } }) => [
-        `${topic}-${partition}`,
-        missing,
-      ]),
-    );
-    partitions.onApplied = (partition) => {
-      this.noteMissing(partition, shortLogs.get(partition.name));
-      shortLogs.delete(partition.name);
-      this.repairs.look(partition);
-    };
+    partitions.onApplied = (partition) => this.repairs.look(partition);
     this.forgetDamage = logManager.health.onDamage(({ partition: index, topic }) => {
       const partition = partitions.get(topic, index);
       if (partition !== null) this.repairs.look(partition);
     });
     this.spawn(this.scrubber.run());
-  }
-
-  /** Operators delete a folder to empty its partition, so readers are not stopped. But the loss is reported. */
-  private noteMissing({ index, replicas, topic, topicId }: Partition, missing: LogTrouble["missing"]): void {
-    if (missing === undefined || missing.topicId !== topicId || replicas.length > 1) return;
-    const { endOffset, startOffset } = missing;
-    if (startOffset === endOffset) return;
-    const detail = "the only replica's folder was missing, so the partition has begun again and reuses these offsets";
-    const sinceMs = this.parts.clock.wallMs();
-    this.journal.add({ topic, partition: index, startOffset, endOffset, state: "given-up", sinceMs, detail });
   }
 
   /** A broker that has returned may have what a repair waits for. */

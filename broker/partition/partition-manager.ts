@@ -262,7 +262,8 @@ export class PartitionManager implements PartitionContext {
   ): PartitionLog | DiskError {
     const topicPartition = { topic: topic.name, partition: partitionIndexOf(index) };
     const directory = directoryId === undefined ? null : this.replication.directoryOf(directoryId);
-    const options = { topicId: topic.id, isNew, ...(directory === null ? {} : { directory }) };
+    const isOnlyReplica = topic.partitions[index]?.replicas.length === 1;
+    const options = { topicId: topic.id, isNew, isOnlyReplica, ...(directory === null ? {} : { directory }) };
     this.removals.finish(topicPartition);
     try {
       return this.parts.logManager.getOrCreate(topicPartition, options);

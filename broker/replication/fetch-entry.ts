@@ -1,7 +1,7 @@
 // One partition that this broker follows: its fetch position, and how the leader's answers change its log. The requests to the leader are sent by
 // `replica-fetcher.ts`.
 import { backoffMs, DiskError, type Logger, rareBranch } from "@blumfeld/core/base";
-import { type PartitionLog, truncateToLastBatch } from "@blumfeld/core/log";
+import { emptyForNewCopy, type PartitionLog, truncateToLastBatch } from "@blumfeld/core/log";
 import { batchBaseOffset, isOldMessage, type Offset, storedNextOffset, wholeSizeAt } from "@blumfeld/core/model";
 import { ErrorCode, errorOf, type FetchResponsePartitionData } from "@blumfeld/core/protocol";
 import {
@@ -67,6 +67,7 @@ export class FetchEntry {
   /** The partition is not fetched while the leader checks its log. */
   isAskingLeader = false;
   private hasSaidUnchecked = false;
+  private hasSaidOutdated = false;
   private readonly parts: FetchEntryParts;
 
   constructor(partition: Partition, log: PartitionLog, parts: FetchEntryParts) {
@@ -135,7 +136,7 @@ export class FetchEntry {
     const step = stepOf(position, fetched, log);
     switch (step.kind) {
       case "take":
-        return this.take(log, fetched);
+        return this.admitRemovals(log, fetched) ? this.take(log, fetched) : 0;
       case "truncate":
         this.truncate(log, step.truncation);
         return 0;
@@ -155,6 +156,52 @@ export class FetchEntry {
         this.delay(backoffMs(refusalRetryMsMin, this.parts.backoffMs(), this.refusals++));
         return 0;
     }
+  }
+
+  /**
+   * Returns false if the records must not be appended, because the leader has removed tombstones or markers that this log
+   * never had. It does that only when every replica has reported them, so this replica is new, or its disk has gone back.
+   */
+  private admitRemovals(log: PartitionLog, { logStartOffset, removals }: FetchResponsePartitionData): boolean {
+    if (removals === null) return true;
+    const endOffset = Number(removals.endOffset);
+    const own = log.forCleaner.removals;
+    if (endOffset <= Math.max(log.logEndOffset, own.endOffset)) return true;
+    if (log.sizeBytes > 0) {
+      this.copyAgain(log, Number(logStartOffset) as Offset, removals.isLeaderDamaged);
+      return false;
+    }
+    try {
+      own.raiseTo(endOffset);
+      return true;
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error;
+      this.parts.logger.warn({ partition: this.partition.name }, `the replica waits for its disk: ${error.message}`);
+      this.delay(fullDiskRetryMs);
+      return false;
+    }
+  }
+
+  private copyAgain(log: PartitionLog, startOffset: Offset, isLeaderDamaged: boolean): void {
+    const { logger } = this.parts;
+    const fields = { partition: this.partition.name, logEndOffset: log.logEndOffset };
+    const text =
+      "the replica lacks tombstones or transaction markers that its leader has removed, so it is copied again";
+    // This log may have the last sound copy of the leader's damaged records.
+    if (isLeaderDamaged) {
+      if (!this.hasSaidOutdated) logger.warn(fields, `${text} when the leader's damage is repaired or given up`);
+      this.hasSaidOutdated = true;
+      return this.delay();
+    }
+    if (log.isWriting) return this.delay(busyLogRetryMs);
+    this.setAside(log, log.logStartOffset, (saved) => {
+      logger.warn(fields, `${text}; ${describeCopy(saved)}`);
+      this.onDisk(() => {
+        emptyForNewCopy(log, startOffset);
+        afterTruncation(this.position, log);
+        this.settleTruncation(log);
+      });
+    });
   }
 
   private take(log: PartitionLog, fetched: FetchResponsePartitionData): number {
@@ -260,6 +307,13 @@ export class FetchEntry {
   private truncate(log: PartitionLog, { offset }: Truncation): void {
     if (log.isWriting) return this.delay(busyLogRetryMs);
     if (offset >= log.writtenEndOffset) return this.cutAt(log, offset);
+    this.setAside(log, offset, (saved) => {
+      this.logTruncation(log, offset, saved);
+      this.cutAt(log, offset);
+    });
+  }
+
+  private setAside(log: PartitionLog, offset: number, remove: (saved: SavedRecords | null) => void): void {
     this.isSettingAside = true;
     this.position.readyAtMs = Number.POSITIVE_INFINITY;
     void this.parts.setAside.save(log, offset).then((saved) => {
@@ -268,10 +322,7 @@ export class FetchEntry {
       if (this.log !== log || log.isClosed) return;
       this.delay(0);
       if (log.isWriting) this.onNoRange();
-      else {
-        this.logTruncation(log, offset, saved);
-        this.cutAt(log, offset);
-      }
+      else remove(saved);
       this.onReady();
     });
   }
@@ -283,10 +334,7 @@ export class FetchEntry {
   ): void {
     const { logger, onCommittedTruncated } = this.parts;
     const fields = { partition: this.partition.name, offset, logEndOffset, highWatermark };
-    const copy =
-      saved === null
-        ? "there is no copy"
-        : `\`blum dump ${saved.path}\` shows the records up to offset ${saved.endOffset}`;
+    const copy = describeCopy(saved);
     if (offset < highWatermark) {
       onCommittedTruncated();
       logger.warn(fields, `the replica's log is truncated below its high watermark; ${copy}`);
@@ -299,6 +347,7 @@ export class FetchEntry {
     this.onDisk(() => {
       rareBranch("sim-cluster", "a replica truncates its log");
       truncateToLastBatch(log, offset as Offset);
+      log.forCleaner.removals.lowerTo(log.logEndOffset);
       afterTruncation(this.position, log);
       if (log.isTruncationUnsynced) this.settleTruncation(log);
     });
@@ -389,4 +438,9 @@ export class FetchEntry {
     const fields = { partition: this.partition.name, code: error.code };
     this.parts.logger.error(fields, `the replica stops following its leader: ${error.message}`);
   }
+}
+
+function describeCopy(saved: SavedRecords | null): string {
+  if (saved === null) return "there is no copy";
+  return `\`blum dump ${saved.path}\` shows the records up to offset ${saved.endOffset}`;
 }

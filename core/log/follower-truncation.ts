@@ -8,3 +8,9 @@ export function truncateToLastBatch(log: PartitionLog, offset: Offset): void {
   const end = Math.max(log.forCleaner.active.readNextOffset(), log.logStartOffset) as Offset;
   if (end < offset) log.truncateTo(end);
 }
+
+/** Empties a log that will get the same offsets again, which must then not count as compacted. */
+export function emptyForNewCopy(log: PartitionLog, startOffset: Offset): void {
+  log.truncateFullyAndStartAt(startOffset);
+  log.forCleaner.environment.saveCleanedOffsets(log.directory);
+}

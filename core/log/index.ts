@@ -31,7 +31,7 @@ export * from "./files/checkpoint-files.ts";
 export * from "./files/file-names.ts";
 export { createFileAsync, ReplacedFile } from "./files/replaced-file.ts";
 export { encodeSealed, readSealed } from "./files/sealed-file.ts";
-export { truncateToLastBatch } from "./follower-truncation.ts";
+export { emptyForNewCopy, truncateToLastBatch } from "./follower-truncation.ts";
 export type { BatchStream, RepairOptions } from "./health/range-copy.ts";
 export { giveUpRange, type RepairOutcome, repairRange } from "./health/range-repair.ts";
 export { checkSegment, type SegmentCheckReport } from "./health/segment-check.ts";

@@ -20,7 +20,7 @@ import {
   encodePartitionMetadata,
   MalformedCheckpoint,
 } from "./files/checkpoint-files.ts";
-import { damageFileName, fileNameOffset, fileSuffix, partitionFile } from "./files/file-names.ts";
+import { damageFileName, fileNameOffset, fileSuffix, partitionFile, removalsFileName } from "./files/file-names.ts";
 import { EpochCheck } from "./health/epoch-check.ts";
 import { IndexCheck } from "./health/index-check.ts";
 import type { LogInventory } from "./health/log-inventory.ts";
@@ -142,6 +142,7 @@ export class LogLoader {
     state.savedEpochs = this.readEpochs(names);
     state.epochs = new LeaderEpochCache(state.savedEpochs ?? []);
     state.topicId = this.readTopicId(names);
+    if (names.has(removalsFileName)) state.removals.load();
     state.epochsTrustedFrom = Number.POSITIVE_INFINITY;
     this.check = new StartCheck(state, options, listed, orphans);
     this.options = this.check.options;
@@ -155,7 +156,11 @@ export class LogLoader {
     for (const segment of areEpochsLost ? state.segments : this.check.misindexed) this.damaged.add(segment);
     this.uncheckedBytes = sum(
       state.segments.filter(
-        (segment, index) => this.damaged.has(segment) || this.check.suspects.has(segment) || this.isUnsure(index),
+        (segment, index) =>
+          this.damaged.has(segment) ||
+          this.check.suspects.has(segment) ||
+          this.check.shortIndexed.has(segment) ||
+          this.isUnsure(index),
       ),
       ({ sizeBytes }) => sizeBytes,
     );
@@ -205,7 +210,7 @@ export class LogLoader {
     const swaps: string[] = [];
     let cleanedFrom = Number.POSITIVE_INFINITY;
     for (const name of [...names]) {
-      if (name === damageFileName) continue;
+      if (name === damageFileName || name === removalsFileName) continue;
       if (name.endsWith(fileSuffix.deleted) || name.endsWith(".tmp")) remove(name);
       else if (name.endsWith(fileSuffix.swap)) swaps.push(name);
       else if (name.endsWith(fileSuffix.cleaned)) {
@@ -329,6 +334,10 @@ export class LogLoader {
   /** Checks segments that may not be on the device or lack their indexes. Truncates at the first incomplete batch. */
   private *recover(): Reading<void> {
     const { state } = this;
+    for (const [index, segment] of state.segments.entries()) {
+      if (!this.check.shortIndexed.has(segment) || this.isUnsure(index) || this.damaged.has(segment)) continue;
+      if (!(yield* this.check.completeAborted(segment, this.endOf(index) as Offset))) this.damaged.add(segment);
+    }
     let lastIndex: number | null = null;
     for (const [index, segment] of [...state.segments].entries()) {
       const end = this.endOf(index);

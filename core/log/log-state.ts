@@ -12,6 +12,7 @@ import { fileSuffix, offsetFileName, partitionFile } from "./files/file-names.ts
 import { ReplacedFile } from "./files/replaced-file.ts";
 import { KnownDamage } from "./health/known-damage.ts";
 import { LeaderEpochCache } from "./leader-epoch-cache.ts";
+import { PastRemovals } from "./past-removals.ts";
 import { decodeSnapshot, encodeSnapshot, producerSnapshotBytesMax } from "./producers/producer-snapshot.ts";
 import { isExpired, ProducerState } from "./producers/producer-state.ts";
 import { WaitingFloor } from "./retention/waiting-floor.ts";
@@ -83,6 +84,7 @@ export class LogState {
   cleanedOffset: Offset | null = null;
   /** What the last compaction has kept for other replicas; null if nothing. */
   heldRemovals: HeldRemovals | null = null;
+  readonly removals: PastRemovals = new PastRemovals(this);
   readonly waitingFloor = new WaitingFloor(this);
   readonly damage = new KnownDamage(this);
   /** True if a gap in the offsets can only be damage. */

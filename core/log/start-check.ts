@@ -5,10 +5,18 @@ import { encodePartitionMetadata } from "./files/checkpoint-files.ts";
 import { damageFileName, fileNameOffset, fileSuffix, offsetFileName, partitionFile } from "./files/file-names.ts";
 import { differsInOneBit } from "./files/sealed-file.ts";
 import { EpochCheck } from "./health/epoch-check.ts";
-import { abortedChecksum, exceedsInventory, type LogInventory, shortSegments } from "./health/log-inventory.ts";
+import {
+  abortedChecksum,
+  exceedsInventory,
+  type LogInventory,
+  shortSegments,
+  withShortAborted,
+} from "./health/log-inventory.ts";
+import { mergeAborted, snapshotEntries, TransactionCheck } from "./health/transaction-check.ts";
 import { LeaderEpochCache } from "./leader-epoch-cache.ts";
 import type { LoadOptions } from "./log-loader.ts";
 import { type LogState, writePlainFile } from "./log-state.ts";
+import { decodeAborted, encodeAborted } from "./segment/aborted-entries.ts";
 import type { OffsetGap } from "./segment/batch-order.ts";
 import type { DamagedRange, Hole } from "./segment/holes.ts";
 import { Segment } from "./segment/segment.ts";
@@ -33,6 +41,8 @@ export class StartCheck {
   readonly suspects = new Set<Segment>();
   /** Segments whose transaction index is wrong, or may be lost. */
   readonly misindexed: Segment[] = [];
+  /** Segments whose transaction index has shrunk, by damage or by compaction. */
+  readonly shortIndexed: ReadonlySet<Segment> = new Set();
   private readonly state: LogState;
   private readonly names: ReadonlySet<string>;
   private readonly shortened = new Set<Segment>();
@@ -52,6 +62,8 @@ export class StartCheck {
       this.shortfall = "its files are not those that the last stop left";
       this.options = { ...options, hadCleanShutdown: false };
     }
+    if (inventory !== undefined && inventory.stop === undefined && this.isSameTopic(inventory))
+      this.shortIndexed = new Set(withShortAborted(state, inventory));
     for (const { endOffset, startOffset } of this.recalled) {
       const index = state.segments.findLastIndex(({ baseOffset }) => baseOffset <= startOffset);
       if (index < 0) continue;
@@ -108,6 +120,28 @@ export class StartCheck {
     if (isOneBit && Math.max(highWatermark, recoveryPoint) < endOffset) return true;
     const gaplessEnd = (endOffset - (gap.endOffset - gap.nextOffset)) as Offset;
     return !cleanupPolicy.compact && cleanedOffset === undefined && [recoveryPoint, highWatermark].includes(gaplessEnd);
+  }
+
+  /**
+   * Adds the entries that the transaction index of a synced segment lacks. Returns false if that takes a recovery, which
+   * is the last resort because it discards all later producer snapshots.
+   */
+  *completeAborted(segment: Segment, endOffset: Offset): Reading<boolean> {
+    const { state } = this;
+    const { baseOffset, indexes, log: file, writtenBytes: sizeBytes } = segment;
+    const producers = snapshotEntries(state, baseOffset) ?? (segment === state.segments[0] ? [] : null);
+    if (producers === null || this.suspects.has(segment)) return false;
+    const { image } = indexes.inspect();
+    const stored = decodeAborted(image.aborted);
+    const transactions = new TransactionCheck(stored, producers, baseOffset);
+    const subject = { file, sizeBytes, baseOffset, endOffset, isGapless: state.isGapless };
+    const { holes } = yield* surveySegment(subject, (head) => transactions.visit(head));
+    if (holes.length > 0) return false;
+    const markers = new Set(stored.map(({ lastOffset }) => lastOffset));
+    const missing = transactions.derived.filter(({ lastOffset }) => !markers.has(lastOffset));
+    indexes.replace({ ...image, aborted: encodeAborted(mergeAborted(stored, missing)) });
+    if (!transactions.isPlausible) state.damage.noteRebuilt(segment.pathOf(fileSuffix.transactionIndex));
+    return true;
   }
 
   private isDamage(segment: Segment, hole: Hole): boolean {
@@ -175,10 +209,6 @@ export class StartCheck {
       this.noteShortened(
         shortSegments(this.state, inventory, from, upTo).filter((offset) => !this.isBeingDeleted(offset)),
       );
-    for (const offset of inventory?.withAborted ?? []) {
-      const segment = this.state.segments[this.state.segmentIndexFor(offset)];
-      if (segment?.baseOffset === offset && !segment.indexes.mayHaveAborted) this.misindexed.push(segment);
-    }
     // Indexes may also be left over from a segment whose offsets its predecessor has now.
     const isUncovered = (offset: Offset): boolean =>
       (segments.findLast(({ baseOffset }) => baseOffset < offset)?.readNextOffset() ?? 0) <= offset;

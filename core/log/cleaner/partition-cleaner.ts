@@ -247,6 +247,7 @@ class PartitionCleaner {
       cleaned.closeTimeIndex();
       await this.sync(cleaned);
       this.checkStill(group);
+      state.removals.raiseTo(this.gate.releasedEndOffset);
       cleaned.modifiedMs = group.at(-1)!.modifiedMs;
       cleaned.recentFrom = cleaned.writtenBytes;
     } catch (error) {

@@ -24,6 +24,8 @@ export function isReleased(held: HeldRemovals | null, floor: number): boolean {
 }
 
 export class RemovalGate {
+  /** The offset behind the last tombstone or marker that was released because of other replicas' reports. */
+  releasedEndOffset = 0;
   private readonly floor: number;
   /** Markers with a later delete horizon stay. */
   private readonly markerHorizonMsMax: number;
@@ -50,14 +52,23 @@ export class RemovalGate {
   }
 
   releasesTombstone(offset: number): boolean {
-    return this.isBelowFloor(offset);
+    if (!this.isBelowFloor(offset)) return false;
+    this.noteReleased(offset);
+    return true;
   }
 
   releasesMarker(offset: number, horizonMs: number): boolean {
     if (!this.isBelowFloor(offset)) return false;
-    if (horizonMs <= this.markerHorizonMsMax) return true;
+    if (horizonMs <= this.markerHorizonMsMax) {
+      this.noteReleased(offset);
+      return true;
+    }
     this.isMarkerHeld = true;
     return false;
+  }
+
+  private noteReleased(offset: number): void {
+    if (Number.isFinite(this.floor)) this.releasedEndOffset = Math.max(this.releasedEndOffset, offset + 1);
   }
 
   private isBelowFloor(offset: number): boolean {

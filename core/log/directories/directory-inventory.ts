@@ -30,6 +30,8 @@ export function validInventory(
 }
 
 function closedPart(inventory: LogInventory): LogInventory {
-  const { segments, stop, topicId } = inventory;
-  return stop === undefined ? inventory : { topicId, segments: segments.slice(0, -1), endOffset: segments.at(-1)![0] };
+  const { aborted, segments, stop, topicId } = inventory;
+  return stop === undefined
+    ? inventory
+    : { topicId, aborted, segments: segments.slice(0, -1), endOffset: segments.at(-1)![0] };
 }

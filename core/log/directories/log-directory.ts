@@ -126,6 +126,10 @@ export class LogDirectory {
   /** Writes the recovery points, log start offsets and high watermarks. Throws DiskError if the disk fails. */
   writeCheckpoints(logs: readonly PartitionLog[]): void {
     if (this.isOffline) return;
+    // Recovery does not read the segments below the recovery points, so their transaction indexes must be listed.
+    const inventory = inventoryOf(logs, null);
+    if (inventory.logs.some(([, { aborted }]) => aborted !== undefined))
+      this.writeFile(directoryFile.inventory, encodeSealed(inventory));
     for (const checkpoint of [recoveryPoints(logs), logStartOffsets(logs), highWatermarks(logs)])
       this.writeCheckpoint(checkpoint);
   }

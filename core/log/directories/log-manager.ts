@@ -28,6 +28,7 @@ import {
   removalsPerStepMax,
 } from "./log-manager-options.ts";
 import { closeLogs, turnsBetween } from "./many-logs.ts";
+import { withLostRecords } from "./missing-log.ts";
 import { DirectoryOpening, type OpeningParts } from "./open-directory.ts";
 import { ReplicaMove, takeOver } from "./replica-move.ts";
 import { RollFlushes } from "./roll-flushes.ts";
@@ -162,7 +163,7 @@ export class LogManager {
   getOrCreate(
     topicPartition: TopicPartition,
     /** `isNew: false` means that the partition may have a log already. While a directory is offline, that log may be in it, so no new log is created. */
-    options: { topicId: Uuid | null; directory?: string; isNew?: boolean },
+    options: { topicId: Uuid | null; directory?: string; isNew?: boolean; isOnlyReplica?: boolean },
   ): PartitionLog {
     const { topic, partition } = topicPartition;
     const key = topicPartitionKey(topic, partition);
@@ -180,13 +181,11 @@ export class LogManager {
         `${key} cannot be created, because its log may be in an offline directory:`,
       );
     const directory = this.choice.forNew(key, options.directory);
-    const place = {
-      topicPartition: { topic, partition },
-      directory,
-      folder: this.folders.claim(topicPartition, directory),
-    };
+    const folder = this.folders.claim(topicPartition, directory);
+    const place = { topicPartition: { topic, partition }, directory, folder };
     try {
-      const log = createLog(this.environment, place, this.options.configOf(topic), options.topicId);
+      const created = createLog(this.environment, place, this.options.configOf(topic), options.topicId);
+      const log = options.isOnlyReplica === true ? withLostRecords(created, this.health) : created;
       this.byKey.set(key, log);
       this.firstFiles.add(log);
       return log;

@@ -124,9 +124,9 @@ export class DirectoryOpening {
 
   /** Call this when all directories are open, because an operator may have moved a folder to another one. */
   reportMissingFolders(): void {
-    for (const [key, { endOffset, stop, topicId }] of this.inventory)
-      if (stop !== undefined && !this.directory.isOffline && !this.parts.found.has(key))
-        this.noteShort(key, "its folder is missing", { topicId, startOffset: stop.logStartOffset, endOffset });
+    for (const [key, inventory] of this.inventory)
+      if (inventory.stop !== undefined && !this.directory.isOffline && !this.parts.found.has(key))
+        this.noteShort(key, "its folder is missing", inventory);
   }
 
   private noteShort(partition: TopicPartitionKey, reason: string, missing?: LogTrouble["missing"]): void {

@@ -217,6 +217,7 @@ export function takeOver(current: PartitionLog, future: PartitionLog): void {
   to.topicId = from.topicId;
   to.epochs.restore(from.epochs.entries);
   to.cleanedOffset = null;
+  to.removals.raiseTo(from.removals.endOffset);
   future.setHighWatermark(current.highWatermark);
   future.writeEpochs();
 }

@@ -1,14 +1,13 @@
 // What a log manager has found wrong with its disks, for the parts of the broker that repair and report it.
-import type { Uuid } from "../../base/index.ts";
 import type { TopicPartition, TopicPartitionKey } from "../../model/index.ts";
-import type { OffsetRange } from "../segment/holes.ts";
+import type { LogInventory } from "../health/log-inventory.ts";
 
 export interface LogTrouble {
   readonly topicPartition: TopicPartition;
   readonly directory: string;
   readonly reason: string;
   /** What the log had, if its whole folder is missing. */
-  readonly missing?: (OffsetRange & { readonly topicId: Uuid | null }) | undefined;
+  readonly missing?: LogInventory | undefined;
 }
 
 export const awaitsRepair = "the replica is damaged; the move begins again when it is repaired";

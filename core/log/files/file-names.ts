@@ -36,6 +36,8 @@ export const partitionFile = {
 
 /** Has a log's damaged ranges. Because of its suffix, Apache Kafka and earlier releases remove it before they change the log. */
 export const damageFileName = "00000000000000000000.damage.deleted";
+/** Says how far tombstones and markers were removed. It has that suffix for the same reason. */
+export const removalsFileName = "00000000000000000000.removals.deleted";
 
 /** Returns the name of a file that begins at `offset`. The offset has twenty digits, so that sorting by name sorts by offset. */
 export function offsetFileName(offset: number, suffix: string): string {

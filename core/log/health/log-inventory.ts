@@ -5,17 +5,20 @@ import type { LeaderEpochEntry } from "../files/checkpoint-files.ts";
 import { fileSuffix } from "../files/file-names.ts";
 import { readIfThere } from "../files/sealed-file.ts";
 import type { LogState } from "../log-state.ts";
+import { abortedEntryBytes } from "../segment/aborted-entries.ts";
 import type { Segment } from "../segment/segment.ts";
 
 export type ListedSegment = readonly [baseOffset: Offset, sizeBytes: number, abortedChecksum?: number];
+
+type ListedIndex = readonly [baseOffset: Offset, sizeBytes: number];
 
 export interface LogInventory {
   readonly topicId: Uuid | null;
   readonly segments: readonly ListedSegment[];
   /** Where the last listed segment ends. */
   readonly endOffset: Offset;
-  /** While the broker runs: the listed segments that have a transaction index. */
-  readonly withAborted?: readonly Offset[];
+  /** The transaction indexes of all closed segments, also of those that are not listed above. */
+  readonly aborted?: readonly ListedIndex[] | undefined;
   /** Only after a clean stop, whose list of segments is complete and current. */
   readonly stop?: {
     readonly logStartOffset: Offset;
@@ -38,17 +41,19 @@ export function stoppedInventory(state: LogState): LogInventory | null {
     (one): ListedSegment => [one.baseOffset, one.writtenBytes, abortedChecksum(state, one)],
   );
   const stop = { logStartOffset, highWatermark, cleanedOffset, epochs: epochs.entries };
-  return { topicId, segments, endOffset: logEndOffset, stop };
+  return { topicId, segments, aborted: listAborted(state), endOffset: logEndOffset, stop };
 }
 
-/** The segments of a running log that only retention will change; null if there are none. */
+/** The segments of a running log that only retention will change, and its transaction indexes; null if there are none. */
 export function runningInventory(state: LogState): LogInventory | null {
   const count = state.segmentIndexFor(Math.min(state.recoveryPoint, state.highWatermark));
-  if (count <= 0 || state.config.cleanupPolicy.compact) return null;
+  const { topicId } = state;
+  const aborted = listAborted(state);
+  if (count <= 0 || state.config.cleanupPolicy.compact)
+    return aborted === undefined ? null : { topicId, segments: [], aborted, endOffset: 0 as Offset };
   const closed = state.segments.slice(0, count);
-  const withAborted = closed.filter(({ indexes }) => indexes.mayHaveAborted).map(({ baseOffset }) => baseOffset);
   const segments = closed.map((one): ListedSegment => [one.baseOffset, one.writtenBytes]);
-  return { topicId: state.topicId, segments, withAborted, endOffset: state.segments[count]!.baseOffset };
+  return { topicId, segments, aborted, endOffset: state.segments[count]!.baseOffset };
 }
 
 /** Whether the folder has records that the inventory does not know, because somebody has replaced its files. */
@@ -68,4 +73,28 @@ export function shortSegments({ segments }: LogState, inventory: LogInventory, f
     const end = inventory.segments[index + 1]?.[0] ?? inventory.endOffset;
     return end > from && end <= upTo && (sizes.get(baseOffset) ?? 0) < sizeBytes ? [baseOffset] : [];
   });
+}
+
+function abortedFileBytes({ environment }: LogState, segment: Segment): number {
+  return environment.disk.status(segment.pathOf(fileSuffix.transactionIndex))?.sizeBytes ?? 0;
+}
+
+function listAborted(state: LogState): ListedIndex[] | undefined {
+  const segments = state.segments.slice(0, -1).filter(({ indexes }) => indexes.mayHaveAborted);
+  if (segments.length === 0) return undefined;
+  return segments.map((one) => [one.baseOffset, Math.max(abortedEntryBytes, abortedFileBytes(state, one))]);
+}
+
+/**
+ * The segments whose transaction index is smaller than those listed for their offsets. Compaction may have merged and
+ * thinned them since, but only the batches can tell that from a loss.
+ */
+export function withShortAborted(state: LogState, { aborted = [] }: LogInventory): Segment[] {
+  const listed = new Map<Segment, number>();
+  for (const [baseOffset, sizeBytes] of aborted) {
+    const segment = state.segments[state.segmentIndexFor(baseOffset)];
+    if (segment !== undefined && segment.baseOffset <= baseOffset)
+      listed.set(segment, (listed.get(segment) ?? 0) + sizeBytes);
+  }
+  return [...listed].flatMap(([segment, sizeBytes]) => (abortedFileBytes(state, segment) < sizeBytes ? [segment] : []));
 }

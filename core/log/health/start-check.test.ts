@@ -168,3 +168,34 @@ test.each(["dcdadc", "dcda|dc"])(
     expect(replica.log.abortedTransactions(0 as Offset, 6 as Offset)).toMatchObject([{ firstOffset: 2 }]);
   },
 );
+
+const beforeCrash = {
+  "a checkpoint": ({ manager }) => manager.checkpointTick(),
+  "a checkpoint out of turn": ({ manager }) => manager.writeCheckpoints(),
+  "a start": (replica) => replica.restart("stop"),
+  "a compaction": ({ manager }) => manager.checkpointTick().then(() => manager.cleanerTick()),
+} satisfies Record<string, (replica: TestReplica) => unknown>;
+
+test.each(Object.entries(beforeCrash))("a transaction index is lost in a crash just after %s", async (_name, act) => {
+  for (const compact of [false, true])
+    for (const keptBytes of [null, 0, 20, 34]) {
+      const replica = await new TestReplica({ cleanupPolicy: { compact, delete: !compact } }).start();
+      replica.transact("dc|dada|dc").log.flush();
+      await act(replica);
+      // An entry is no longer needed once compaction has removed its records.
+      const stored = Buffer.concat([...replica.batches()]);
+      const aborted = () =>
+        replica.log
+          .abortedTransactions(0 as Offset, 8 as Offset)
+          .filter(({ firstOffset }) => stored.includes(`k${firstOffset}`));
+      const before = aborted();
+      replica.log.release();
+      for (const path of [0, 2].map((base) => fileOf(base, ".txnindex"))) {
+        if (replica.disk.status(path) === null) continue;
+        if (keptBytes === null) replica.disk.removeFile(path);
+        else replica.disk.open(path, "append").truncate(keptBytes);
+      }
+      await replica.start();
+      expect(aborted(), `${compact} ${keptBytes}`).toEqual(before);
+    }
+});

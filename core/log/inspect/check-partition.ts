@@ -8,7 +8,14 @@ import {
   type LeaderEpochEntry,
   MalformedCheckpoint,
 } from "../files/checkpoint-files.ts";
-import { damageFileName, fileNameOffset, fileSuffix, offsetFileName, partitionFile } from "../files/file-names.ts";
+import {
+  damageFileName,
+  fileNameOffset,
+  fileSuffix,
+  offsetFileName,
+  partitionFile,
+  removalsFileName,
+} from "../files/file-names.ts";
 import { decodeSnapshot, producerSnapshotBytesMax } from "../producers/producer-snapshot.ts";
 import { checkOffsetIndex, checkTimeIndex, checkTransactionIndex } from "./check-indexes.ts";
 import { checkKnownDamage } from "./check-recorded.ts";
@@ -265,7 +272,7 @@ class PartitionChecker {
       const suffix = [fileSuffix.deleted, fileSuffix.cleaned, fileSuffix.swap, ".tmp"].find((one) =>
         name.endsWith(one),
       );
-      if (suffix === undefined || name === damageFileName) continue;
+      if (suffix === undefined || name === damageFileName || name === removalsFileName) continue;
       const what: Record<string, string> = {
         [fileSuffix.deleted]: "the folder waits for its deletion",
         [fileSuffix.cleaned]: "an unfinished compaction or repair, which the next start removes",

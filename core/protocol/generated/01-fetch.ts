@@ -421,6 +421,7 @@ export interface FetchResponsePartitionData {
   records: Buffer | null; // 0+
   pointers: FetchResponsePointer[] | null; // 15+, tag 10001, default null, ignorable
   soundStartOffset: bigint; // 15+, tag 10060, default -1, ignorable
+  removals: FetchResponseRemovals | null; // 15+, tag 10065, default null, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
@@ -438,6 +439,7 @@ export interface FetchResponsePartitionDataInit {
   readonly records: RecordsInit | null;
   readonly pointers?: readonly FetchResponsePointerInit[] | null;
   readonly soundStartOffset?: bigint | number;
+  readonly removals?: FetchResponseRemovalsInit | null;
 }
 
 /** Part of FetchResponse. */
@@ -508,6 +510,18 @@ export interface FetchResponsePointerInit {
   readonly position?: number;
   readonly sizeBytes?: number;
   readonly crc?: number;
+}
+
+/** Part of FetchResponse. */
+export interface FetchResponseRemovals {
+  endOffset: bigint; // 15+
+  isLeaderDamaged: boolean; // 15+
+}
+
+/** The form for encoding: optional fields that are missing get their defaults. */
+export interface FetchResponseRemovalsInit {
+  readonly endOffset?: bigint | number;
+  readonly isLeaderDamaged?: boolean;
 }
 
 /** Part of FetchResponse. */
@@ -613,6 +627,7 @@ function decodeFetchResponsePartitionData(reader: ByteReader, version: number): 
   const records: Buffer | null = version >= 12 ? reader.compactNullableBytes() : reader.nullableBytes();
   let pointers: FetchResponsePointer[] | null = null;
   let soundStartOffset: bigint = -1n;
+  let removals: FetchResponseRemovals | null = null;
   if (version >= 12) {
     let tag = -1;
     for (let left = reader.taggedFieldCount(); left > 0; left--) {
@@ -647,13 +662,19 @@ function decodeFetchResponsePartitionData(reader: ByteReader, version: number): 
             soundStartOffset = reader.int64();
           }
           break;
+        case 10065:
+          if (!(version >= 15)) reader.position = end;
+          else {
+            removals = reader.taggedStructPresent() ? decodeFetchResponseRemovals(reader, version) : null;
+          }
+          break;
         default:
           reader.position = end;
       }
       reader.taggedFieldDone(end, tag);
     }
   }
-  return { partitionIndex, errorCode, highWatermark, lastStableOffset, logStartOffset, divergingEpoch, currentLeader, snapshotId, abortedTransactions, preferredReadReplica, records, pointers, soundStartOffset };
+  return { partitionIndex, errorCode, highWatermark, lastStableOffset, logStartOffset, divergingEpoch, currentLeader, snapshotId, abortedTransactions, preferredReadReplica, records, pointers, soundStartOffset, removals };
 }
 
 function decodeFetchResponseEpochEndOffset(reader: ByteReader, version: number): FetchResponseEpochEndOffset {
@@ -694,6 +715,13 @@ function decodeFetchResponsePointer(reader: ByteReader, version: number): FetchR
   const crc: number = version >= 15 ? reader.uint32() : 0;
   if (version >= 12) reader.skipTaggedFields();
   return { leaderEpoch, firstOffset, nextOffset, object, position, sizeBytes, crc };
+}
+
+function decodeFetchResponseRemovals(reader: ByteReader, version: number): FetchResponseRemovals {
+  const endOffset: bigint = version >= 15 ? reader.int64() : 0n;
+  const isLeaderDamaged: boolean = version >= 15 ? reader.bool() : false;
+  if (version >= 12) reader.skipTaggedFields();
+  return { endOffset, isLeaderDamaged };
 }
 
 function decodeFetchResponseNodeEndpoint(reader: ByteReader, version: number): FetchResponseNodeEndpoint {
@@ -784,13 +812,15 @@ function encodeFetchResponsePartitionData(writer: ByteWriter, message: FetchResp
   else writer.nullableRecords(records);
   const pointers = message.pointers ?? null;
   const soundStartOffset = message.soundStartOffset ?? -1n;
+  const removals = message.removals ?? null;
   if (version >= 12) {
     const hasDivergingEpoch = divergingEpoch !== undefined && !isDefaultFetchResponseEpochEndOffset(divergingEpoch);
     const hasCurrentLeader = currentLeader !== undefined && !isDefaultFetchResponseLeaderIdAndEpoch(currentLeader);
     const hasSnapshotId = snapshotId !== undefined && !isDefaultFetchResponseSnapshotId(snapshotId);
     const hasPointers = version >= 15 && pointers !== null;
     const hasSoundStartOffset = version >= 15 && soundStartOffset != -1n;
-    writer.unsignedVarint((hasDivergingEpoch ? 1 : 0) + (hasCurrentLeader ? 1 : 0) + (hasSnapshotId ? 1 : 0) + (hasPointers ? 1 : 0) + (hasSoundStartOffset ? 1 : 0));
+    const hasRemovals = version >= 15 && removals !== null;
+    writer.unsignedVarint((hasDivergingEpoch ? 1 : 0) + (hasCurrentLeader ? 1 : 0) + (hasSnapshotId ? 1 : 0) + (hasPointers ? 1 : 0) + (hasSoundStartOffset ? 1 : 0) + (hasRemovals ? 1 : 0));
     if (hasDivergingEpoch) {
       const begin = writer.taggedFieldBegin(0);
       encodeFetchResponseEpochEndOffset(writer, divergingEpoch, version);
@@ -813,6 +843,11 @@ function encodeFetchResponsePartitionData(writer: ByteWriter, message: FetchResp
       writer.taggedFieldEnd(begin);
     }
     if (hasSoundStartOffset) { writer.unsignedVarint(10060); writer.unsignedVarint(8); writer.int64(soundStartOffset); }
+    if (hasRemovals) {
+      const begin = writer.taggedFieldBegin(10065);
+      if (removals === null) writer.taggedStructPresent(false); else { writer.taggedStructPresent(true); encodeFetchResponseRemovals(writer, removals, version); }
+      writer.taggedFieldEnd(begin);
+    }
   }
 }
 
@@ -898,6 +933,16 @@ function encodeFetchResponsePointer(writer: ByteWriter, message: FetchResponsePo
   const crc = message.crc ?? 0;
   if (version < 15 && crc !== 0) throw new UnsupportedVersion("FetchResponse", version, "crc");
   if (version >= 15) writer.uint32(crc);
+  if (version >= 12) writer.int8(0);
+}
+
+function encodeFetchResponseRemovals(writer: ByteWriter, message: FetchResponseRemovalsInit, version: number): void {
+  const endOffset = message.endOffset ?? 0n;
+  if (version < 15 && endOffset != 0n) throw new UnsupportedVersion("FetchResponse", version, "endOffset");
+  if (version >= 15) writer.int64(endOffset);
+  const isLeaderDamaged = message.isLeaderDamaged ?? false;
+  if (version < 15 && isLeaderDamaged) throw new UnsupportedVersion("FetchResponse", version, "isLeaderDamaged");
+  if (version >= 15) writer.bool(isLeaderDamaged);
   if (version >= 12) writer.int8(0);
 }
 

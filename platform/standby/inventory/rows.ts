@@ -300,7 +300,7 @@ export const inventory: readonly InventoryRow[] = [
   {
     data: "what a node knows about [damage](damage.md), and the old bytes of repaired metadata",
     where:
-      "`log-inventory`, `scrub-checkpoint` and `*.sealed` in a data directory; `*.damage.deleted`, `quorum-committed` and `*.damaged` in its folders",
+      "`log-inventory`, `scrub-checkpoint` and `*.sealed` in a data directory; `*.damage.deleted`, `*.removals.deleted`, `quorum-committed` and `*.damaged` in its folders",
     format: "Blumfeld's; Apache Kafka ignores or removes them",
     fate: "local",
     how: "they describe one disk",
@@ -309,6 +309,7 @@ export const inventory: readonly InventoryRow[] = [
       "DATA/scrub-checkpoint",
       "DATA/*.sealed",
       "DATA/*/*.damage.deleted",
+      "DATA/*/*.removals.deleted",
       "DATA/*/*.damaged",
     ],
   },

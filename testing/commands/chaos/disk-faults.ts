@@ -6,7 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Admin } from "@blumfeld/client";
 import { DiskError, seededRandom } from "@blumfeld/core/base";
 import { FileDisk } from "@blumfeld/host/disk";
-import { isCompactedFolder, keepTombstones } from "../../support/replicas/account-book.ts";
+import { isCompactedFolder } from "../../support/replicas/account-book.ts";
 import { FileDamage, type Harm, harms, withoutIdentity } from "../../support/replicas/file-damage.ts";
 import { type DataDirectory, flawOf } from "../../support/replicas/stored-files.ts";
 import { type Nodes, nodeIds } from "./nodes.ts";
@@ -63,7 +63,6 @@ export class DiskFaults {
     const copy = join(data, "../../old-disk");
     const signal = (draw >> 4) % 2 === 0 ? "SIGTERM" : "SIGKILL";
     await this.#untilCalm();
-    const releaseTombstones = await keepTombstones(this.#parts.admin);
     await nodes.takeAway(id, signal);
     cpSync(data, copy, { recursive: true, preserveTimestamps: true });
     this.#print(`the disk of node ${id} is copied after ${signal}`);
@@ -77,7 +76,6 @@ export class DiskFaults {
     this.#print(`the disk of node ${id} goes back to the copy`);
     nodes.bringBack(id);
     await this.#untilCalm();
-    await releaseTombstones();
   }
 
   async emptyOthers(survivor: number): Promise<void> {

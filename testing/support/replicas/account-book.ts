@@ -19,18 +19,6 @@ export const quickCompaction = {
 export const isCompactedFolder = (folder: string): boolean =>
   /^(accounts|__consumer_offsets|__transaction_state)-/.test(folder);
 
-/**
- * A disk that goes back by more than delete.retention.ms can bring deleted keys back, which docs/durability.md excludes
- * from its promise. So tombstones stay while a copy of a disk exists. Resolves with the function that ends this.
- */
-export async function keepTombstones(admin: Admin): Promise<() => Promise<unknown>> {
-  const name = "delete.retention.ms";
-  const set = (value: string) =>
-    admin.alterConfigs([{ type: "topic", name: accountsTopic, changes: [{ name, value, operation: "set" }] }]);
-  await set(String(deliveryMsMax));
-  return () => set(quickCompaction[name]);
-}
-
 type Sleep = (ms: number) => Promise<void>;
 
 export class AccountBook {

@@ -151,7 +151,6 @@ export const episodes = {
   },
 
   async "a disk goes back"(stage) {
-    await stage.keepTombstones();
     const [node] = stage.shuffledNodes();
     if (stage.world.chance(0.5)) await stage.takeDown([node], true);
     const restore = snapshotOf(stage, node);

@@ -1,5 +1,5 @@
 // What the episodes of the damage simulation do to a cluster, and how they judge it in between.
-import { accountsTopic, isCompactedFolder, keepTombstones } from "../../../support/replicas/account-book.ts";
+import { isCompactedFolder } from "../../../support/replicas/account-book.ts";
 import { type DamagedFile, FileDamage, withoutIdentity } from "../../../support/replicas/file-damage.ts";
 import { type DataDirectory, flawOf, logFolders, metadataFolder } from "../../../support/replicas/stored-files.ts";
 import type { ClusterNode } from "../cluster/cluster-node.ts";
@@ -97,11 +97,6 @@ export class Stage {
       await this.pass(this.world.below(500));
       node.start();
     }
-  }
-
-  async keepTombstones(): Promise<void> {
-    if (this.nodes[0]!.process!.metadata!.image.topics.get(accountsTopic) !== undefined)
-      await this.done(keepTombstones(this.#parts.admin), "a change of settings");
   }
 
   wipe(node: ClusterNode): void {
