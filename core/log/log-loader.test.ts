@@ -93,7 +93,17 @@ describe("after an unclean stop", () => {
   };
 
   test("a whole batch that came too early stays at the very end, where the topic may have been compacted once", () => {
-    expect(withoutBatch(4).load().logEndOffset).toBe(12);
+    expect(withoutBatch(4).load({ highWatermark: 12 as Offset }).logEndOffset).toBe(12);
+  });
+
+  test.each([
+    [10, 8],
+    [11, 13],
+  ])("if nothing confirms it, it goes only if a flipped bit explains its offset: %i", (offset, end) => {
+    const world = logWorld();
+    filled(world, 5).release();
+    world.disk.open(name(0, ".log"), "append").write([Buffer.of(offset)], 4 * plainBatch(2).length + 7);
+    expect(world.load().logEndOffset).toBe(end);
   });
 
   test("it goes where its leader's epoch was over by then, compacted or not", () => {
@@ -116,7 +126,7 @@ describe("after an unclean stop", () => {
     const world = logWorld({ segmentBytes: 200 });
     filled(world, 8).release();
     const damaged = world.disk.readFile(name(4, ".log"));
-    damaged[70]! ^= 1;
+    damaged[70]! ^= 3;
     world.disk.writeFileAtomic(name(4, ".log"), damaged);
     const log = world.load();
     expect([log.logEndOffset, log.segmentBaseOffsets]).toEqual([4, [0, 4]]);

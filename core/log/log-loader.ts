@@ -1,7 +1,7 @@
 // Opens a partition's folder: finishes or undoes an interrupted deletion or compaction, finds the segments, checks and truncates them after an unclean
 // shutdown, and restores leader epochs and producers. Reads no segment after a clean shutdown.
 
-import { type DirectoryEntry, DiskError, sum, type Uuid } from "../base/index.ts";
+import { type DirectoryEntry, sum, type Uuid } from "../base/index.ts";
 import {
   batchBaseOffset,
   batchHeaderBytes,
@@ -185,7 +185,7 @@ export class LogLoader {
       end,
       options.hadCleanShutdown && this.recoveredSegments === 0 && this.check.endOffset === null,
     );
-    if (!options.hadCleanShutdown || this.recoveredSegments > 0) this.leaveSnapshot();
+    if (!options.hadCleanShutdown || this.recoveredSegments > 0) state.leaveSnapshot();
     state.highWatermark = Math.max(Math.min(options.highWatermark, end), state.logStartOffset) as Offset;
     state.producers.onHighWatermark(state.highWatermark);
     state.cleanedOffset = options.cleanedOffset ?? null;
@@ -411,7 +411,10 @@ export class LogLoader {
       segment.sizeBytes < fileBytes || (state.isGapless && segment !== state.active && endOffset < end);
     const isKnown =
       !isUnsure || (gap?.nextOffset ?? endOffset) < Math.max(this.check.syncedOffset, this.options.highWatermark);
-    const mayHaveHoles = isIncomplete && !isSuperseded && isKnown;
+    const isFlipped = (): boolean =>
+      this.check.flippedSize(segment, segment.sizeBytes, endOffset) !== null ||
+      (gap !== null && this.check.flippedSize(segment, gap.position, gap.nextOffset) !== null);
+    const mayHaveHoles = isIncomplete && !isSuperseded && (isKnown || isFlipped());
     if (!this.surveyed.has(segment) && (mayHaveHoles || epochs.mendBatches(segment, this.options.recoveryPoint))) {
       state.epochs.restore(listed);
       yield* this.survey(segment, end, isUnsure);
@@ -421,7 +424,7 @@ export class LogLoader {
     if (
       gap !== null &&
       segment === state.active &&
-      !isIncomplete &&
+      gap.position < segment.sizeBytes &&
       segment.find(endOffset - 1)?.position === gap.position
     )
       order.isGapWrong ||= this.check.isLastGapWrong(gap, endOffset);
@@ -441,11 +444,12 @@ export class LogLoader {
     segment.writtenBytes = segment.sizeBytes;
     if (this.options.isDurable === true) yield* writeAgain(segment.log, syncedBytes, segment.sizeBytes);
     segment.closeTimeIndex();
+    if (segment !== state.active) segment.indexLastBatch(state.config);
     segment.indexes.write();
     if (segment !== state.active) segment.indexes.close();
     state.producers.endOffset = endOffset;
     state.producers.settle(state.producers.changeCount);
-    this.leaveSnapshot();
+    state.leaveSnapshot();
     const isCut = truncate > 0 || indexes?.namesLostBatch(fileBytes, endOffset, end) === true;
     return { truncatedBytes: truncate, isDamaged: isCut && !isSuperseded };
   }
@@ -548,21 +552,6 @@ export class LogLoader {
     state.epochs.clear();
     void state.addSegment(options.logStartOffset).log;
     return options.logStartOffset;
-  }
-
-  /** Writes a producer snapshot, so that the next start does not read the same batches again. */
-  private leaveSnapshot(): void {
-    const { state } = this;
-    try {
-      state.writeSnapshot();
-    } catch (error) {
-      // A producer snapshot cannot be written to a full disk. That only makes the next start slower, so it must not prevent the log from being opened.
-      if (!(error instanceof DiskError)) throw error;
-      state.environment.logger.warn(
-        { folder: state.folder, code: error.code },
-        "no producer snapshot could be written after the recovery",
-      );
-    }
   }
 }
 

@@ -1,7 +1,7 @@
 // The state of a partition's log, and the steps that several operations share: finding and deleting segments, writing producer snapshots and replaying batches
 // after them. Internal to core/log; other packages use PartitionLog.
 
-import { type Disk, expiryNowMs, type Uuid } from "../base/index.ts";
+import { type Disk, DiskError, expiryNowMs, type Uuid } from "../base/index.ts";
 import { batchBaseOffset, batchIsControl, batchProducerId, type Offset, type TopicPartition } from "../model/index.ts";
 import type { LogEnvironment } from "./base/environment.ts";
 import { type LogConfig, segmentMsMax } from "./base/log-config.ts";
@@ -280,6 +280,17 @@ export class LogState {
     if (offset <= this.snapshotFloor) return;
     writePlainFile(this.environment.disk, this.snapshotPath(offset), bytes);
     this.noteSnapshot(offset);
+  }
+
+  /** Writes a producer snapshot, which confirms the log's end to the next start, and spares it reading the same batches again. */
+  leaveSnapshot(): void {
+    try {
+      this.writeSnapshot();
+    } catch (error) {
+      // A full disk must not prevent the log from being used.
+      if (!(error instanceof DiskError)) throw error;
+      this.environment.logger.warn({ folder: this.folder, code: error.code }, "no producer snapshot could be written");
+    }
   }
 
   /** Call this when the snapshot's file has been written. */

@@ -463,6 +463,8 @@ export class PartitionLog {
 
   updateConfig(config: LogConfig): void {
     const { state } = this;
+    // A copy may end behind a real gap, which a start would take for a flipped bit.
+    if (state.config.follows !== config.follows && state.writtenEndOffset === state.logEndOffset) state.leaveSnapshot();
     state.config = config;
     // While remote storage is off, the copies of segments there may be deleted. So no segment counts as copied any more, even if remote storage is turned on
     // again later.

@@ -5,6 +5,7 @@ import { encodePartitionMetadata } from "./files/checkpoint-files.ts";
 import { damageFileName, fileNameOffset, fileSuffix, offsetFileName, partitionFile } from "./files/file-names.ts";
 import { differsInOneBit } from "./files/sealed-file.ts";
 import { EpochCheck } from "./health/epoch-check.ts";
+import { IndexCheck } from "./health/index-check.ts";
 import {
   abortedChecksum,
   exceedsInventory,
@@ -18,17 +19,16 @@ import type { LoadOptions } from "./log-loader.ts";
 import { type LogState, writePlainFile } from "./log-state.ts";
 import { decodeAborted, encodeAborted } from "./segment/aborted-entries.ts";
 import type { OffsetGap } from "./segment/batch-order.ts";
+import { flippedBatchSize, isOneBit } from "./segment/flipped-bit.ts";
 import type { DamagedRange, Hole } from "./segment/holes.ts";
 import { Segment } from "./segment/segment.ts";
-import type { Reading } from "./segment/segment-reader.ts";
+import { offsetEntryBytes, timeEntryBytes } from "./segment/segment-indexes.ts";
+import { HeaderWalk, type Reading } from "./segment/segment-reader.ts";
 import { surveySegment } from "./segment/segment-survey.ts";
 
 const pieceBytes = 64 * 1024;
 /** Batch headers have shorter runs of zeros. */
 const zeroRun = Buffer.alloc(20);
-
-/** The ends of a smaller gap often differ in one bit by chance. */
-const flippedGapMin = 16n;
 
 export class StartCheck {
   /** The options of the load, corrected by the inventory. */
@@ -46,6 +46,8 @@ export class StartCheck {
   private readonly state: LogState;
   private readonly names: ReadonlySet<string>;
   private readonly shortened = new Set<Segment>();
+  /** The indexes that reach beyond their segments, as the start has found them. */
+  private readonly longIndexes = new Map<Segment, IndexCheck>();
   private readonly recalled: readonly DamagedRange[];
 
   /** `names`: the folder's files before the start has removed any. `orphans`: the indexes without a segment. */
@@ -87,7 +89,12 @@ export class StartCheck {
     const endOffset = (Number.isFinite(end) ? end : (this.endOffset ?? end)) as Offset;
     const epochs = new EpochCheck(this.state);
     const subject = { file, sizeBytes, baseOffset, endOffset, isGapless };
-    const { holes, nextOffset } = yield* surveySegment(subject, (head, position) => epochs.visit(head, position));
+    const indexes = this.longIndexes.get(segment);
+    const { holes, nextOffset } = yield* surveySegment(subject, (head, position) => {
+      epochs.visit(head, position);
+      indexes?.visit(head, position);
+    });
+    if (indexes?.namesLostBatch(sizeBytes, nextOffset, endOffset)) this.shortened.add(segment);
     epochs.mendBatches(segment, this.options.recoveryPoint);
     const isShortened = this.shortened.has(segment);
     if (nextOffset < endOffset && holes.at(-1)?.endOffset !== endOffset && (isShortened || isGapless))
@@ -115,9 +122,10 @@ export class StartCheck {
     const { cleanupPolicy, follows } = this.state.config;
     if (follows !== "") return false;
     const changedBits = BigInt(gap.endOffset) ^ BigInt(gap.nextOffset);
-    const isOneBit = changedBits >= flippedGapMin && (changedBits & (changedBits - 1n)) === 0n;
+    const isConfirmed =
+      Math.max(highWatermark, recoveryPoint) >= endOffset || this.has(endOffset, fileSuffix.producerSnapshot);
     // Compaction spares the active segment, so a real gap there was copied from a log that has the batch too.
-    if (isOneBit && Math.max(highWatermark, recoveryPoint) < endOffset) return true;
+    if (isOneBit(changedBits) && !isConfirmed) return true;
     const gaplessEnd = (endOffset - (gap.endOffset - gap.nextOffset)) as Offset;
     return !cleanupPolicy.compact && cleanedOffset === undefined && [recoveryPoint, highWatermark].includes(gaplessEnd);
   }
@@ -144,11 +152,17 @@ export class StartCheck {
     return true;
   }
 
+  /** The size of the batch at that place if one flipped bit explains its damage, or null. The quorum judges the metadata log. */
+  flippedSize(segment: Segment, position: number, offset: number): number | null {
+    return this.state.isGapless ? null : flippedBatchSize(segment.log, position, offset);
+  }
+
   private isDamage(segment: Segment, hole: Hole): boolean {
     const { endOffset, startOffset } = hole;
     if (this.recalled.some((range) => range.startOffset < endOffset && range.endOffset >= endOffset)) return true;
     if (startOffset === endOffset) return false;
-    return this.shortened.has(segment) || endOffset <= this.syncedOffset;
+    if (this.shortened.has(segment) || endOffset <= this.syncedOffset) return true;
+    return this.flippedSize(segment, hole.position, startOffset) === hole.endPosition - hole.position;
   }
 
   private isSameTopic({ topicId }: LogInventory): boolean {
@@ -204,6 +218,9 @@ export class StartCheck {
       ({ baseOffset }) => baseOffset <= Math.max(recoveryPoint, highWatermark),
     )?.baseOffset;
     if (upTo === undefined) return;
+    if (config.cleanupPolicy.compact && !this.options.hadCleanShutdown)
+      for (const [index, next] of segments.slice(1).entries())
+        if (next.baseOffset <= recoveryPoint) this.compareWithIndexes(segments[index]!);
     const from = Math.max(segments[0]!.baseOffset, logStartOffset, cleanedOffset);
     if (inventory !== null && !config.cleanupPolicy.compact)
       this.noteShortened(
@@ -218,6 +235,19 @@ export class StartCheck {
       .map((name) => fileNameOffset(name)!)
       .filter((offset) => this.has(offset, fileSuffix.timeIndex) && !this.isBeingDeleted(offset));
     this.noteShortened(lost.filter((offset) => offset < upTo && upTo > logStartOffset && isUncovered(offset)));
+  }
+
+  /** Compaction outdates an inventory, but replaces a segment together with its indexes. Reads only the last headers. */
+  private compareWithIndexes(segment: Segment): void {
+    const { baseOffset, writtenBytes } = segment;
+    const { image } = segment.indexes.inspect();
+    const { offsets, times } = image;
+    const position = offsets.length < offsetEntryBytes ? 0 : offsets.readUInt32BE(offsets.length - 4);
+    const timeOffset = times.length < timeEntryBytes ? 0 : times.readInt32BE(times.length - 4);
+    const walk = new HeaderWalk(segment.log, Math.min(position, writtenBytes), writtenBytes);
+    while (walk.next()) if (walk.lastOffset >= baseOffset + timeOffset) return;
+    this.longIndexes.set(segment, new IndexCheck(image, baseOffset));
+    this.suspects.add(segment);
   }
 
   /** A crash may keep only some of retention's renames. A segment that has replaced another has its index beside the deleted one. */

@@ -109,6 +109,7 @@ export class PendingWrites {
     const { state } = this;
     const closed = state.active;
     closed.closeTimeIndex();
+    closed.indexLastBatch(state.config);
     state.producers.endOffset = baseOffset;
     const snapshot = encodeSnapshot(state.producers.entries());
     this.open({ closed, opened: state.addSegment(baseOffset), snapshot, snapshotOffset: baseOffset });

@@ -245,6 +245,7 @@ class PartitionCleaner {
       this.recordsRead += filter.recordsRead;
       this.recordsWritten += filter.recordsKept;
       cleaned.closeTimeIndex();
+      cleaned.indexLastBatch(state.config);
       await this.sync(cleaned);
       this.checkStill(group);
       state.removals.raiseTo(this.gate.releasedEndOffset);

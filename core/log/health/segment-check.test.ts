@@ -68,16 +68,13 @@ test("after a crash, the first batch of an epoch gets that epoch back", async ()
   expect([replica.content(), replica.log.leaderEpochs]).toEqual([peer.content(), peer.log.leaderEpochs]);
 });
 
-test.each([1, 3])(
-  "after a crash, a compacted log ends before its batch %i, whose offset has flipped",
-  async (index) => {
-    const replica = await TestReplica.filled(compact);
-    replica.log.release();
-    replica.flip(fileOf(16), index * pairBytes + 7, 6);
-    await replica.start();
-    expect(replica.log.logEndOffset).toBe(16 + 2 * index);
-  },
-);
+test.each([1, 3])("after a crash, a compacted log loses only its batch %i, whose offset has flipped", async (index) => {
+  const replica = await TestReplica.filled(compact);
+  replica.log.release();
+  replica.flip(fileOf(16), index * pairBytes + 7, 6);
+  await replica.start();
+  expect([replica.log.logEndOffset, replica.ranges]).toEqual(index === 3 ? [22, []] : [24, [[18, 20]]]);
+});
 
 test("a follower that gives up a last batch with too high an offset continues where that batch belonged", async () => {
   const replica = await TestReplica.filled(compact);

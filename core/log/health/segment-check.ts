@@ -199,6 +199,7 @@ class SegmentCheck {
     pass.checkStill();
     if (holes.length > 0 || draft.sizeBytes !== segment.sizeBytes) return;
     draft.closeTimeIndex();
+    draft.indexLastBatch(state.config);
     const aborted = isAbortedRight ? segment.indexes.inspect().image.aborted : encodeAborted(transactions.derived);
     this.replaceIndexes({ ...draft.indexes.image(), aborted });
     segment.forgetTimestamps();

@@ -90,6 +90,7 @@ export class SegmentDraft {
     const stored = decodeAborted(pass.segment.indexes.inspect().image.aborted);
     for (const entry of mergeAborted(stored, this.aborted)) segment.indexes.addAborted(entry);
     segment.closeTimeIndex();
+    segment.indexLastBatch(pass.state.config);
     await segment.log.syncAsync();
     pass.checkStill();
     await segment.indexes.syncAsync();

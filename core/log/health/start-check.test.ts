@@ -1,4 +1,6 @@
 import { fileOf, pairBytes, TestReplica } from "@blumfeld/testing/support/log/damaged-logs.ts";
+import { flipBits, makeDamageSubject } from "@blumfeld/testing/support/log/file-damage.ts";
+import { batchOf } from "@blumfeld/testing/support/log/fixtures.ts";
 import { expect, test } from "vitest";
 import type { Offset } from "../../model/index.ts";
 import { encodeCleanShutdown } from "../index.ts";
@@ -153,7 +155,7 @@ test("a torn end shows that the unsynced damage before it comes from a power fai
   const replica = await TestReplica.filled();
   await replica.restart("crash", () => {
     replica.disk.removeFile("/one/recovery-point-offset-checkpoint");
-    replica.flip(fileOf(16), 70);
+    for (const bit of [0, 1]) replica.flip(fileOf(16), 70, bit);
     replica.disk.open(fileOf(16), "append").truncate(4 * pairBytes - 1);
   });
   expect([replica.log.logEndOffset, replica.ranges]).toEqual([16, []]);
@@ -198,4 +200,89 @@ test.each(Object.entries(beforeCrash))("a transaction index is lost in a crash j
       await replica.start();
       expect(aborted(), `${compact} ${keptBytes}`).toEqual(before);
     }
+});
+
+/** Kills the replica before it has saved any offset. */
+async function kill(replica: TestReplica, meanwhile: () => void = () => {}): Promise<void> {
+  replica.log.release();
+  meanwhile();
+  await replica.start();
+}
+
+test.each([0, 3, 5])("a last batch whose offset has risen in bit %i is not believed", async (bit) => {
+  for (const tornBytes of [0, 30]) {
+    const replica = await TestReplica.filled();
+    await kill(replica, () => {
+      replica.flip(fileOf(16), 3 * pairBytes + 7, bit);
+      replica.disk.open(fileOf(16), "append").truncate(4 * pairBytes + tornBytes);
+    });
+    expect([replica.log.logEndOffset, replica.ranges]).toEqual([22, []]);
+  }
+});
+
+test.each([0, 6, 7, 8, 10, 11, 16, 18, 21, 26, pairBytes - 1])(
+  "a flip in byte %i above the saved high watermark costs one batch",
+  async (at) => {
+    for (const offset of [8, 14, 20]) {
+      const replica = await TestReplica.filled();
+      await kill(replica, () => replica.flip(fileOf(offset - (offset % 8)), ((offset % 8) / 2) * pairBytes + at, 1));
+      expect([replica.log.logEndOffset, replica.ranges]).toEqual([24, [[offset, offset + 2]]]);
+    }
+  },
+);
+
+test("a promoted copy keeps its last batch behind a real gap", async () => {
+  const replica = await new TestReplica({ follows: "origin" }).start();
+  const batch = batchOf([{ key: "a" }]);
+  batch.writeBigInt64BE(2n);
+  replica.log.append(batch, { origin: "copy", leaderEpoch: 4, nowMs: 2000 });
+  replica.log.writePending();
+  replica.config = { ...replica.config, follows: "" };
+  replica.log.updateConfig(replica.config);
+  await kill(replica);
+  expect(replica.log.logEndOffset).toBe(3);
+});
+
+test.each([
+  ["its content", 1000, 512],
+  ["its offset", 504, 8],
+])("an unwritten sector that changes one bit of a batch, in %s, is a torn write", async (_name, position, size) => {
+  const replica = await new TestReplica().start();
+  replica.append(batchOf([{ key: "a", value: "x".repeat(433) }]));
+  expect(replica.log.sizeBytes).toBe(504);
+  replica.append(batchOf([{ key: "a", value: `${"\0".repeat(600)}\x01${"\0".repeat(600)}` }]));
+  replica.append();
+  await kill(replica, () => replica.disk.open(fileOf(0), "append").write([Buffer.alloc(size)], position));
+  expect([replica.log.logEndOffset, replica.ranges]).toEqual([1, []]);
+});
+
+test("the batches around a flipped bit are served as they were written", async () => {
+  expect(await flipBits(await makeDamageSubject(3), 24, 3)).toMatchObject({ findings: [] });
+});
+
+test("a torn end is truncated behind a flipped bit", async () => {
+  const replica = await TestReplica.filled();
+  await kill(replica, () => {
+    replica.flip(fileOf(16), 70);
+    replica.disk.open(fileOf(16), "append").truncate(4 * pairBytes - 1);
+  });
+  expect([replica.log.logEndOffset, replica.ranges]).toEqual([22, [[16, 18]]]);
+});
+
+test.each([
+  ["rising", [1, 2, 3], false],
+  ["equal", [1, 1, 1], false],
+  ["falling", [3, 2, 1], true],
+])("a synced segment of a compacted log with %s times is cut between batches", async (_name, times, isRestarted) => {
+  const replica = new TestReplica({ cleanupPolicy: { compact: true, delete: false }, indexIntervalBytes: 4096 });
+  await replica.start();
+  const batches = times.map((timestamp) => batchOf([{ key: "a", timestamp }]));
+  for (const batch of batches) replica.append(batch);
+  if (isRestarted) await replica.restart("stop");
+  replica.log.roll();
+  replica.append();
+  await replica.restart("crash");
+  expect([replica.ranges, await replica.scrub()]).toEqual([[], []]);
+  await replica.restart("crash", () => replica.disk.open(fileOf(0), "append").truncate(2 * batches[0]!.length));
+  expect(replica.ranges).toEqual([[2, 3]]);
 });

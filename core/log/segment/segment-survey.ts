@@ -97,7 +97,8 @@ class Surveyor {
     }
     this.accept();
     const isGapWrong = this.subject.isGapless && firstOffset > this.nextOffset && position === this.soundEnd;
-    if (!(firstOffset >= this.nextOffset && nextOffset <= this.subject.endOffset) || isGapWrong) {
+    const endOffset = Math.min(this.subject.endOffset, Number.MAX_SAFE_INTEGER);
+    if (!(firstOffset >= this.nextOffset && nextOffset <= endOffset) || isGapWrong) {
       this.cause ??= "order";
       return;
     }

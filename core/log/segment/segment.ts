@@ -53,6 +53,9 @@ export class Segment {
   modifiedMs: number;
   private file: DiskFile | null = null;
   private bytesSinceIndexEntry = 0;
+  /** Where the last batch begins; -1 if only the file knows that. */
+  private lastPosition = -1;
+  private lastOffset = -1;
   /**
    * True if the segment has not changed since the process started. Its time index then already ends with the latest timestamp, and `closeTimeIndex` has nothing
    * to add.
@@ -197,6 +200,8 @@ export class Segment {
       this.indexes.addTime(this.maxTimestampRead, this.maxTimestampOffsetRead);
       this.bytesSinceIndexEntry = 0;
     }
+    this.lastPosition = this.sizeBytes;
+    this.lastOffset = lastOffset;
     this.sizeBytes += sizeBytes;
     this.bytesSinceIndexEntry += sizeBytes;
   }
@@ -216,6 +221,7 @@ export class Segment {
    */
   restore(mark: SegmentMark, endOffset: number): void {
     this.sizeBytes = mark.sizeBytes;
+    this.lastPosition = -1;
     this.indexes.truncate(endOffset);
     this.bytesSinceIndexEntry = mark.bytesSinceIndexEntry;
     this.maxTimestampRead = mark.maxTimestamp;
@@ -259,6 +265,19 @@ export class Segment {
   closeTimeIndex(): void {
     if (!this.isUntouched && this.sizeBytes > 0 && this.maxTimestamp >= 0)
       this.indexes.addTime(this.maxTimestamp, this.maxTimestampOffset);
+  }
+
+  /** In a compacted log, only an index entry tells a closed segment's lost end from a gap. Adds one unless the time index has it. */
+  indexLastBatch({ cleanupPolicy }: LogConfig): void {
+    if (!cleanupPolicy.compact || this.sizeBytes === 0 || this.holes.length > 0) return;
+    const entry = this.indexes.entryFor(Number.MAX_SAFE_INTEGER) ?? { offset: this.baseOffset, position: 0 };
+    if (this.lastPosition < 0 && fitsBatches(this, { ...entry, offset: Number.MAX_SAFE_INTEGER })) {
+      const walk = new HeaderWalk(this.log, entry.position, this.writtenBytes);
+      while (walk.next()) [this.lastPosition, this.lastOffset] = [walk.position, walk.lastOffset];
+    }
+    const { lastOffset, lastPosition } = this;
+    if (lastPosition > entry.position && lastOffset > Math.max(entry.offset, this.indexes.lastTimeOffset()))
+      this.indexes.addOffset(lastOffset, lastPosition);
   }
 
   /** Returns the position, from the offset index, where a search for `offset` begins. If no batch begins there, the index is wrong and is rebuilt first. */
@@ -377,6 +396,7 @@ export class Segment {
     this.isUntouched = false;
     const truncate = this.writtenBytes - sizeBytes;
     this.log.truncate(sizeBytes);
+    this.lastPosition = -1;
     this.isPreallocated = false;
     this.sizeBytes = this.writtenBytes = sizeBytes;
     this.recentFrom = Math.min(this.recentFrom, sizeBytes);
@@ -391,6 +411,7 @@ export class Segment {
   beginRebuild(): void {
     this.isUntouched = false;
     this.indexes.reset();
+    this.lastPosition = -1;
     this.bytesSinceIndexEntry = 0;
     this.maxTimestampRead = -1;
     this.maxTimestampOffsetRead = this.baseOffset;

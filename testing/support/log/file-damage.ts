@@ -143,11 +143,20 @@ async function openDamaged(
 }
 
 /** Reads the log from its start as a consumer does. Returns the batches before the first damage, and a description of the damage, or null if there is none. */
-function served(log: PartitionLog): { batches: { base: number; bytes: Buffer }[]; damage: string | null } {
+function served(
+  log: PartitionLog,
+  mayHaveHoles: boolean,
+): { batches: { base: number; bytes: Buffer }[]; damage: string | null } {
   const batches: { base: number; bytes: Buffer }[] = [];
   let offset: number = log.logStartOffset;
   for (;;) {
     const outcome = readAt(log, offset);
+    // Refusing a range that the start has reported is right. The batches behind it are judged too.
+    const known = log.damage.find(({ startOffset }) => startOffset === offset);
+    if (outcome instanceof DamagedSegment && known !== undefined && mayHaveHoles) {
+      offset = known.endOffset;
+      continue;
+    }
     if (outcome instanceof DamagedSegment) return { batches, damage: outcome.message };
     if (outcome.kind !== "slice") return { batches, damage: null };
     const bytes = Buffer.alloc(outcome.sizeBytes);
@@ -181,9 +190,10 @@ async function findingOf(
   recheck: boolean,
   /** Every batch of the damaged segment that ends before this position must still be there. */
   intactTo: number,
+  isFlip = false,
 ): Promise<string | null> {
   const log = await openDamaged(subject, path, bytes, recheck);
-  const { batches, damage } = served(log);
+  const { batches, damage } = served(log, isFlip && path.endsWith(".log"));
   const isLog = path.endsWith(".log");
   if (damage !== null && (recheck || !isLog)) return `serves a damaged batch: ${damage}`;
   const { byBase: wanted } = subject;
@@ -275,7 +285,7 @@ export async function flipBits(subject: DamageSubject, count: number, seed: numb
     const intactTo = path.endsWith(".log") ? batchStart(subject, path, position) : 0;
     const recheck = index % 4 < 2;
     const name = `${path} byte ${position} of ${bytes.length}, seed ${seed}, case ${index}`;
-    await found.note(name, findingOf(subject, path, damaged, recheck, recheck ? intactTo : 0));
+    await found.note(name, findingOf(subject, path, damaged, recheck, recheck ? intactTo : 0, true));
   }
   return found;
 }

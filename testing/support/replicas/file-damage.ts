@@ -29,6 +29,8 @@ export interface DamagedFile {
   readonly lost: Range | null;
   /** The field of a batch in which a bit has flipped. */
   readonly field: ReturnType<typeof fieldAt> | null;
+  /** Whether a segment was cut exactly between two batches. */
+  readonly isCutBetween: boolean;
 }
 
 type Range = readonly [start: number, end: number];
@@ -73,13 +75,20 @@ export class FileDamage {
     // No checksum shows a flip in these bytes, or a cut between two batches.
     if (batch !== undefined && this.#below(3) === 0)
       position = batch.position + (harm === "flip" ? this.#below(uncheckedBytes) : 0);
-    if (harm === "shorten" && position === batch?.position && passesForCompaction(directory, folder)) position++;
+    const isCutBetween = harm === "shorten" && position === batch?.position;
+    if (passesForCompaction(directory, folder, [...harmed, { name, isCutBetween }])) return null;
     const bit = this.#below(8);
     const field = harm === "flip" && batch !== undefined ? fieldAt(position - batch.position) : null;
     const lost: Range | null =
       batch === undefined
         ? this.#lostWith(directory, folder, name)
-        : this.#lostFrom(directory, folder, [batch.baseOffset, (harm === "flip" ? batch : batches.at(-1)!).endOffset]);
+        : harm === "flip"
+          ? withGaps(directory, folder, name, [batch.baseOffset, batch.endOffset])
+          : this.#lostFrom(
+              directory,
+              folder,
+              withGaps(directory, folder, name, [batch.baseOffset, batches.at(-1)!.endOffset]),
+            );
     if (lost !== null && !this.#isElsewhere(directory, folder, lost)) return null;
     if (
       field === "base offset" &&
@@ -94,7 +103,7 @@ export class FileDamage {
     }[harm];
     const where = batch === undefined ? "" : ` (byte ${position - batch.position} of offset ${batch.baseOffset})`;
     const text = `${directory.name}: ${folder}/${name} ${how}${where}`;
-    this.files.push({ directory, folder, name, before, text, lost, field });
+    this.files.push({ directory, folder, name, before, text, lost, field, isCutBetween });
     return this.files.at(-1)!;
   }
 
@@ -103,7 +112,7 @@ export class FileDamage {
     return folder === metadataFolder && name.endsWith(".checkpoint") ? [0, Number.parseInt(name, 10)] : null;
   }
 
-  /** After a crash, a log is cut at damage above its saved high watermark, as docs/durability.md says. */
+  /** After a crash, a log ends where bytes are missing above its saved high watermark, as docs/durability.md says. */
   #lostFrom(directory: DataDirectory, folder: string, [start, end]: Range): Range {
     if (folder === metadataFolder || end <= savedHighWatermark(directory, folder)) return [start, end];
     return [start, this.#endsOf(folder)[this.#directories.indexOf(directory)]!];
@@ -131,9 +140,29 @@ export class FileDamage {
   }
 }
 
-/** Whether a start may take a cut between two batches for the work of compaction, as docs/durability.md says. */
-function passesForCompaction(directory: DataDirectory, folder: string): boolean {
-  return isCompactedFolder(folder) && !fileNames(directory, "").includes(".kafka_cleanshutdown");
+/** A replica cannot know that the gaps around its damaged batches were empty, so it needs a copy of those too. */
+function withGaps(directory: DataDirectory, folder: string, name: string, [start, end]: Range): Range {
+  if (!isCompactedFolder(folder)) return [start, end];
+  const batches = storedBatches(readStored(directory, folder, name));
+  const next = fileNames(directory, folder)
+    .filter((other) => isSegment(other) && other > name)
+    .sort()[0];
+  const segmentEnd = next === undefined ? end : Number.parseInt(next, 10);
+  return [
+    batches.findLast(({ endOffset }) => endOffset <= start)?.endOffset ?? Number.parseInt(name, 10),
+    batches.find(({ baseOffset }) => baseOffset >= end)?.baseOffset ?? segmentEnd,
+  ];
+}
+
+/** After a kill, only a segment's indexes tell a cut between two batches from compaction, as docs/durability.md says. */
+function passesForCompaction(
+  directory: DataDirectory,
+  folder: string,
+  files: readonly Pick<DamagedFile, "name" | "isCutBetween">[],
+): boolean {
+  if (!isCompactedFolder(folder) || fileNames(directory, "").includes(".kafka_cleanshutdown")) return false;
+  const cut = files.filter(({ isCutBetween }) => isCutBetween).map(({ name }) => Number.parseInt(name, 10));
+  return files.some(({ name }) => /\.(time)?index$/.test(name) && cut.includes(Number.parseInt(name, 10)));
 }
 
 function savedHighWatermark(directory: DataDirectory, folder: string): number {
