@@ -75,6 +75,15 @@ class SlowMetadata implements Peers {
     return answer as never;
   };
 
+  /** The promises of a killed broker still settle here, but it must not send another request. */
+  usedBy(process: { readonly isAlive: boolean }): Peers {
+    return {
+      request: (...words) => (process.isAlive ? this.request(...words) : new Promise(() => {})),
+      forget: this.forget,
+      close: this.close,
+    };
+  }
+
   forget(): void {}
   close = (): Promise<void> => Promise.resolve();
 
@@ -236,7 +245,7 @@ export class TieringWorld {
         settings: outcome.settings,
         storage: this.storage,
         ownership: { isReadOnly: false, mayWrite: () => Promise.resolve(true) },
-        peers: this.metadata,
+        peers: this.metadata.usedBy(process),
         image: () => image,
         addressOf: (id) => ({ id, host: "metadata", port: 1 }),
         channel: { request: () => Promise.reject(new Error("the topic is there")) },
