@@ -13,9 +13,16 @@ import {
 import { type Offset, partitionIndexOf } from "@blumfeld/core/model";
 import type { BrokerSettings } from "@blumfeld/core/model/settings";
 import { inspectMetadataFolder, quorumBatchBytesMax, type Storage } from "@blumfeld/core/quorum";
+import { otherBootstrapServers } from "./base/format-options.ts";
 import { StartRefused } from "./base/start-refused.ts";
 
 export const metadataTopic = "__cluster_metadata";
+
+function configuredPeerIds(settings: BrokerSettings): number[] | null {
+  const { nodeId, quorumVoters } = settings.shape;
+  const peerIds = quorumVoters.map((voter) => voter.nodeId).filter((id) => id !== nodeId);
+  return peerIds.length > 0 || otherBootstrapServers(settings).length > 0 ? peerIds : null;
+}
 
 /** Opens the log of `__cluster_metadata`. Throws DiskError if a file cannot be read or written, and StartRefused if the only copy is damaged. */
 export function openMetadataLog(
@@ -31,7 +38,7 @@ export function openMetadataLog(
   };
   const config = metadataLogConfig(settings);
   if (ports.disk.status(place.folder) === null) return createLog(environment, place, config, null);
-  const refusal = inspectMetadataFolder(ports, place.folder);
+  const refusal = inspectMetadataFolder(ports, place.folder, configuredPeerIds(settings));
   if (refusal !== null) throw new StartRefused("disk", refusal.message, "");
   const start = 0 as Offset;
   const options = {

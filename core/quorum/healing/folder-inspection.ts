@@ -33,9 +33,16 @@ interface Reach {
   readonly newBeginning?: Buffer;
 }
 
-/** Returns null if the log may be opened. Throws DiskError if the disk fails. */
-export function inspectMetadataFolder(ports: Ports, folder: string): StorageRefusal | null {
-  return ports.disk.status(folder) === null ? null : new FolderInspection(ports, folder).run();
+/**
+ * Returns null if the log may be opened. Throws DiskError if the disk fails. `configuredPeerIds` counts only if
+ * quorum-committed is lost too. It is empty if the settings name other controllers without their ids, and null if none.
+ */
+export function inspectMetadataFolder(
+  ports: Ports,
+  folder: string,
+  configuredPeerIds: readonly number[] | null = null,
+): StorageRefusal | null {
+  return ports.disk.status(folder) === null ? null : new FolderInspection(ports, folder).run(configuredPeerIds);
 }
 
 export function lostRecordsRefusal(folder: string, from: number, end: number): StorageRefusal {
@@ -63,7 +70,7 @@ class FolderInspection {
       .sort((one, other) => one.baseOffset - other.baseOffset);
   }
 
-  run(): StorageRefusal | null {
+  run(peerIds: readonly number[] | null): StorageRefusal | null {
     const { folder, mark, ports, segments } = this;
     const snapshots = listSnapshots(ports.disk, folder);
     const soundIndex = snapshots.findLastIndex((id) => isSnapshotSound(ports.disk, this.pathOf(id)));
@@ -76,9 +83,10 @@ class FolderInspection {
     const requiredEnd = Math.max(mark?.storedEnd ?? 0, logStart, ...damagedEnds);
     if (reach.endOffset < requiredEnd) {
       // Nothing tells of peers. Loading the quorum refuses this folder, and names the file.
-      if (mark === null) return null;
-      if (mark.peerIds === null) return lostRecordsRefusal(folder, reach.endOffset, requiredEnd);
-      this.leaveToPeers(mark, reach, requiredEnd);
+      if (mark === null && peerIds === null) return null;
+      const known = mark ?? { lineage: new Lineage(), storedEnd: requiredEnd, epoch: 0, peerIds, isIncomplete: true };
+      if (known.peerIds === null) return lostRecordsRefusal(folder, reach.endOffset, requiredEnd);
+      this.leaveToPeers(known, reach, requiredEnd);
     } else if (mark === null) {
       // Without the mark, damage cannot be told from a torn write.
       for (const { path } of reach.rest) {
