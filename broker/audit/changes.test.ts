@@ -78,9 +78,9 @@ test.each([
   [ErrorCode.CLUSTER_AUTHORIZATION_FAILED, "refused"],
   [ErrorCode.INVALID_REQUEST, "failed"],
   [undefined, "unknown"],
-])("giving records up with the error %s is a deletion with the outcome %s", (healingErrorCode, outcome) => {
+])("giving records up with the error %s is a deletion with the outcome %s", (healingOutcome, outcome) => {
   const givenUp = { topic: "pay", partition: 2, startOffset: 3n, endOffset: 5n };
-  expect(recordsOf(ApiKey.AlterReplicaLogDirs, { givenUp }, { healingErrorCode })).toMatchObject([
+  expect(recordsOf(ApiKey.AlterReplicaLogDirs, { givenUp }, { healingOutcome })).toMatchObject([
     {
       operation: "DELETE_RECORDS",
       resourceType: "TOPIC",
@@ -89,5 +89,5 @@ test.each([
       outcome,
     },
   ]);
-  expect(recordsOf(ApiKey.AlterReplicaLogDirs, { givenUp: null }, { healingErrorCode })).toEqual([]);
+  expect(recordsOf(ApiKey.AlterReplicaLogDirs, { givenUp: null }, { healingOutcome })).toEqual([]);
 });

@@ -232,10 +232,10 @@ const describers: { readonly [Key in ApiKey]?: Describer<Key> } = {
       change("ALTER", "FEATURE", feature, errorIn(response, results.get(feature)), `level=${maxVersionLevel}`),
     );
   },
-  [ApiKey.AlterReplicaLogDirs]: ({ givenUp }, { healingErrorCode = ErrorCode.UNKNOWN_SERVER_ERROR }) => {
+  [ApiKey.AlterReplicaLogDirs]: ({ givenUp }, { healingOutcome = ErrorCode.UNKNOWN_SERVER_ERROR }) => {
     if (givenUp === null) return [];
     const what = `damaged offsets ${givenUp.startOffset} to ${givenUp.endOffset - 1n} of partition ${givenUp.partition}`;
-    return [change("DELETE_RECORDS", "TOPIC", givenUp.topic, healingErrorCode, what)];
+    return [change("DELETE_RECORDS", "TOPIC", givenUp.topic, healingOutcome, what)];
   },
   [ApiKey.UnregisterBroker]: ({ brokerId }, response) => [
     change("DELETE", "BROKER", String(brokerId), errorIn(response)),

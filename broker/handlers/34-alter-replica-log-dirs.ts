@@ -16,8 +16,8 @@ import { changeReplicas } from "../healing/healing-requests.ts";
 import type { BrokerParts } from "../parts.ts";
 import { changeBucket } from "../tiering/operator-requests.ts";
 
-function healingResponse(healingErrorCode: number, healingError: string | null) {
-  return { throttleTimeMs: 0, results: [], healingErrorCode, healingError };
+function healingResponse(healingOutcome: number, healingError: string | null) {
+  return { throttleTimeMs: 0, results: [], healingOutcome, healingError };
 }
 
 export function createAlterReplicaLogDirsHandler(

@@ -70,7 +70,7 @@ const whole = (...ids: number[]) =>
 
 async function alter(id: number, body: Partial<RequestInitOf<typeof ApiKey.AlterReplicaLogDirs>>) {
   const response = await (await cluster.client(id)).ask(ApiKey.AlterReplicaLogDirs, 2, { dirs: [], ...body });
-  return response.healingError ?? response.healingErrorCode;
+  return response.healingError ?? response.healingOutcome;
 }
 const scrub = (id: number, topics: string[] | null = null) => alter(id, { scrub: { topics } });
 const giveUp = (id: number, startOffset: number, endOffset: number, isForced = false) =>

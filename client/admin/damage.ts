@@ -137,5 +137,5 @@ async function change(
 ): Promise<void> {
   await calls.learnBrokers(options);
   const answer = await calls.broker(brokerId, ApiKey.AlterReplicaLogDirs, body, options);
-  throwCode(answer.healingErrorCode, `${what} on broker ${brokerId}`, answer.healingError);
+  throwCode(answer.healingOutcome, `${what} on broker ${brokerId}`, answer.healingError);
 }

@@ -6,6 +6,7 @@ export type RareBranchCheck =
   | "sim-standby"
   | "sim-quorum"
   | "sim-cluster"
+  | "sim-damage"
   | "sim-bucket"
   | "sim-lake"
   | "sim-connect"

@@ -291,7 +291,8 @@ describe.skipIf(missingDataDirs)("on Apache Kafka's directories", () => {
 });
 
 test("lost committed metadata is damage, and the only controller starts from the repaired copy", async () => {
-  const [data, copy] = [join(folder, "data"), join(folder, "copy")];
+  const data = join(folder, "data");
+  const copy = join(folder, "copy");
   const run = async (dataDirectory: string) => (await startBroker({ dataDirectory, port: 0 })).close();
   await run(data);
   expect((await fsck(data)).code).toBe(0);

@@ -1,5 +1,6 @@
 // Compares the leader epochs of a segment's batches with those of the log's checkpoint. No checksum covers either, so the
 // neighbouring batches decide which is wrong. Both can be mended without a peer.
+import { rareBranch } from "../../base/index.ts";
 import {
   batchAt,
   batchBaseOffset,
@@ -53,6 +54,7 @@ export class EpochCheck {
       if (run.count > 1 || run.epoch === run.listed) continue;
       const epoch = this.rightEpoch(index, run.startOffset < listedEnd);
       if (epoch < 0) continue;
+      rareBranch("sim-damage", "the leader epoch of a batch is corrected");
       const field = Buffer.alloc(4);
       field.writeInt32BE(epoch);
       segment.log.write([field], run.position + batchAt.partitionLeaderEpoch);
@@ -96,6 +98,7 @@ export class EpochCheck {
     const isBorneOut = runs.some(({ epoch, listed }) => epoch === listed && epoch === runs.at(-1)!.epoch);
     if (isBorneOut && early !== undefined && early.epoch > runs.at(-1)!.epoch && after[0]?.startOffset !== endOffset)
       mended.splice(mended.length - after.length, 0, { epoch: early.epoch, startOffset: endOffset as Offset });
+    rareBranch("sim-damage", "the checkpoint of leader epochs is corrected");
     state.epochs.restore(mended);
     state.hasMendedEpochs = true;
     return true;

@@ -55,7 +55,8 @@ test("a lost epoch file does not make the only batch of an epoch look flipped", 
     replica.log.roll();
     for (const epoch of epochs) replica.append(undefined, epoch);
   }
-  const [content, epochs] = [replica.content(), replica.log.leaderEpochs];
+  const content = replica.content();
+  const epochs = replica.log.leaderEpochs;
   await replica.restart("crash", () => replica.disk.removeFile("/one/topic-0/leader-epoch-checkpoint"));
   await replica.scrub();
   expect([replica.content(), replica.log.leaderEpochs]).toEqual([content, epochs]);

@@ -284,7 +284,7 @@ export interface AlterReplicaLogDirsResponse {
   results: AlterReplicaLogDirsResponseAlterReplicaLogDirTopicResult[]; // 0+
   bucketChangeCount: number; // 2+, tag 10020, default -1, ignorable
   bucketError: string | null; // 2+, tag 10021, default null, ignorable
-  healingErrorCode: number; // 2+, tag 10060, default 35, ignorable
+  healingOutcome: number; // 2+, tag 10060, default 35, ignorable
   healingError: string | null; // 2+, tag 10061, default null, ignorable
 }
 
@@ -294,7 +294,7 @@ export interface AlterReplicaLogDirsResponseInit {
   readonly results: readonly AlterReplicaLogDirsResponseAlterReplicaLogDirTopicResultInit[];
   readonly bucketChangeCount?: number;
   readonly bucketError?: string | null;
-  readonly healingErrorCode?: number;
+  readonly healingOutcome?: number;
   readonly healingError?: string | null;
 }
 
@@ -329,7 +329,7 @@ export function decodeAlterReplicaLogDirsResponse(reader: ByteReader, version: n
   for (let left = version >= 2 ? reader.compactArrayCount(3) : reader.arrayCount(6); left > 0; left--) results.push(decodeAlterReplicaLogDirsResponseAlterReplicaLogDirTopicResult(reader, version));
   let bucketChangeCount: number = -1;
   let bucketError: string | null = null;
-  let healingErrorCode: number = 35;
+  let healingOutcome: number = 35;
   let healingError: string | null = null;
   if (version >= 2) {
     let tag = -1;
@@ -344,7 +344,7 @@ export function decodeAlterReplicaLogDirsResponse(reader: ByteReader, version: n
           bucketError = reader.compactNullableString();
           break;
         case 10060:
-          healingErrorCode = reader.int16();
+          healingOutcome = reader.int16();
           break;
         case 10061:
           healingError = reader.compactNullableString();
@@ -355,7 +355,7 @@ export function decodeAlterReplicaLogDirsResponse(reader: ByteReader, version: n
       reader.taggedFieldDone(end, tag);
     }
   }
-  return { throttleTimeMs, results, bucketChangeCount, bucketError, healingErrorCode, healingError };
+  return { throttleTimeMs, results, bucketChangeCount, bucketError, healingOutcome, healingError };
 }
 
 function decodeAlterReplicaLogDirsResponseAlterReplicaLogDirTopicResult(reader: ByteReader, version: number): AlterReplicaLogDirsResponseAlterReplicaLogDirTopicResult {
@@ -383,21 +383,21 @@ export function encodeAlterReplicaLogDirsResponse(writer: ByteWriter, message: A
   for (const element of results) encodeAlterReplicaLogDirsResponseAlterReplicaLogDirTopicResult(writer, element, version);
   const bucketChangeCount = message.bucketChangeCount ?? -1;
   const bucketError = message.bucketError ?? null;
-  const healingErrorCode = message.healingErrorCode ?? 35;
+  const healingOutcome = message.healingOutcome ?? 35;
   const healingError = message.healingError ?? null;
   if (version >= 2) {
     const hasBucketChangeCount = bucketChangeCount !== -1;
     const hasBucketError = bucketError !== null;
-    const hasHealingErrorCode = healingErrorCode !== 35;
+    const hasHealingOutcome = healingOutcome !== 35;
     const hasHealingError = healingError !== null;
-    writer.unsignedVarint((hasBucketChangeCount ? 1 : 0) + (hasBucketError ? 1 : 0) + (hasHealingErrorCode ? 1 : 0) + (hasHealingError ? 1 : 0));
+    writer.unsignedVarint((hasBucketChangeCount ? 1 : 0) + (hasBucketError ? 1 : 0) + (hasHealingOutcome ? 1 : 0) + (hasHealingError ? 1 : 0));
     if (hasBucketChangeCount) { writer.unsignedVarint(10020); writer.unsignedVarint(4); writer.int32(bucketChangeCount); }
     if (hasBucketError) {
       const begin = writer.taggedFieldBegin(10021);
       writer.compactNullableString(bucketError);
       writer.taggedFieldEnd(begin);
     }
-    if (hasHealingErrorCode) { writer.unsignedVarint(10060); writer.unsignedVarint(2); writer.int16(healingErrorCode); }
+    if (hasHealingOutcome) { writer.unsignedVarint(10060); writer.unsignedVarint(2); writer.int16(healingOutcome); }
     if (hasHealingError) {
       const begin = writer.taggedFieldBegin(10061);
       writer.compactNullableString(healingError);

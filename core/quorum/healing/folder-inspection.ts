@@ -1,7 +1,7 @@
 // Compares the metadata folder with quorum-committed before the log is opened, because opening it truncates at the
 // first damage, which is right only for a torn write. The log replaces a damaged snapshot, and a snapshot replaces
 // damaged records. What neither has is left to the peers. A node without peers changes nothing, and refuses to start.
-import type { Clock, Disk, Logger } from "../../base/index.ts";
+import { type Clock, type Disk, type Logger, rareBranch } from "../../base/index.ts";
 import { fileNameOffset, fileSuffix, offsetFileName, partitionFile } from "../../log/index.ts";
 import { Lineage } from "../base/lineage.ts";
 import type { SnapshotId } from "../base/metadata-quorum.ts";
@@ -86,6 +86,7 @@ class FolderInspection {
       if (mark === null && peerIds === null) return null;
       const known = mark ?? { lineage: new Lineage(), storedEnd: requiredEnd, epoch: 0, peerIds, isIncomplete: true };
       if (known.peerIds === null) return lostRecordsRefusal(folder, reach.endOffset, requiredEnd);
+      rareBranch("sim-damage", "a start leaves damaged metadata to its peers");
       this.leaveToPeers(known, reach, requiredEnd);
     } else if (mark === null) {
       // Without the mark, damage cannot be told from a torn write.
@@ -169,6 +170,7 @@ class FolderInspection {
 
   private setAside(path: string): void {
     const { folder, ports } = this;
+    rareBranch("sim-damage", "a start replaces a damaged file of the metadata");
     ports.logger.warn({ path }, "the metadata has damage: this file is replaced, and kept with the suffix .damaged");
     moveAside(ports, path);
     ports.disk.syncDirectory(folder);
