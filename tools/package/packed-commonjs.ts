@@ -33,8 +33,8 @@ module.exports = entries === null ? require("./${name}.mjs") : entries["${name}"
 
 /** `code`: a CommonJS bundle that exports, for each of the `names`, a function that loads this entry. */
 export async function writePackedCommonJs(folder: string, names: readonly string[], code: Uint8Array): Promise<void> {
-  // Higher qualities save another tenth, and take many times as long.
-  const params = { [constants.BROTLI_PARAM_QUALITY]: 5, [constants.BROTLI_PARAM_SIZE_HINT]: code.length };
+  // This quality is slow, but saves an eighth over the fast ones, which keeps the packages within their size bound.
+  const params = { [constants.BROTLI_PARAM_QUALITY]: 10, [constants.BROTLI_PARAM_SIZE_HINT]: code.length };
   // With room for the whole result, zlib's thread does not wait for this one after each piece.
   const options = { params, chunkSize: code.length };
   await writeFile(join(folder, packedFile), await promisify(brotliCompress)(code, options));
