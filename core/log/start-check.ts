@@ -19,7 +19,7 @@ import type { LoadOptions } from "./log-loader.ts";
 import { type LogState, writePlainFile } from "./log-state.ts";
 import { decodeAborted, encodeAborted } from "./segment/aborted-entries.ts";
 import type { OffsetGap } from "./segment/batch-order.ts";
-import { flippedBatchSize, isOneBit } from "./segment/flipped-bit.ts";
+import { endsInZeros, flippedBatchSize, isOneBit, sectorEndOf } from "./segment/flipped-bit.ts";
 import type { DamagedRange, Hole } from "./segment/holes.ts";
 import { Segment } from "./segment/segment.ts";
 import { offsetEntryBytes, timeEntryBytes } from "./segment/segment-indexes.ts";
@@ -297,6 +297,10 @@ function isDecayed({ log, writtenBytes }: Segment, { endPosition, position }: Ho
   const bytes = Buffer.alloc(batchHeaderBytes);
   log.read(bytes, position);
   if (endPosition === writtenBytes && position + storedSizeAt(bytes, 0) !== endPosition) return false;
+  // A sector or a write may have lost only its last few bytes. A sound batch ends in one zero if it has no headers.
+  if (endsInZeros(log, Math.max(position, endPosition - 2), endPosition)) return false;
+  for (let end = sectorEndOf(position); end < endPosition; end = sectorEndOf(end))
+    if (endsInZeros(log, end - 1, end)) return false;
   const piece = Buffer.alloc(pieceBytes + zeroRun.length);
   for (let start = position; start < endPosition; start += pieceBytes) {
     const count = log.read(piece.subarray(0, endPosition - start), start);

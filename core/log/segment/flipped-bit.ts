@@ -8,6 +8,16 @@ const castagnoliPolynomial = 0x82f6_3b78;
 
 export const isOneBit = (bits: bigint): boolean => bits > 0n && (bits & (bits - 1n)) === 0n;
 
+export const sectorEndOf = (position: number): number =>
+  position + emptySector.length - (position % emptySector.length);
+
+/** Whether there are only zeros from `position` to the end of its sector, or to `endMax`. A torn write leaves that. */
+export function endsInZeros(file: DiskFile, position: number, endMax: number): boolean {
+  const bytes = Buffer.alloc(Math.min(sectorEndOf(position), endMax) - position);
+  file.read(bytes, position);
+  return !bytes.some(Boolean);
+}
+
 /** The true size of the batch at `position`, which should begin with `offset`; null unless exactly one of its bits is wrong. */
 export function flippedBatchSize(file: DiskFile, position: number, offset: number): number | null {
   const restBytes = file.sizeBytes() - position;
@@ -21,6 +31,8 @@ export function flippedBatchSize(file: DiskFile, position: number, offset: numbe
   const sizeWith = (mask: number): number =>
     (header.readInt32BE(batchAt.batchLength) ^ mask) + batchAt.partitionLeaderEpoch;
   const size = sizeWith(0);
+  const unlessTorn = (wrongByte: number, trueSize: number): number | null =>
+    endsInZeros(file, position + wrongByte, position + trueSize) ? null : trueSize;
   const offsetBits = header.readBigUInt64BE(batchAt.baseOffset) ^ BigInt(offset);
   const wrongBits = (offsetBits << 8n) | BigInt(header[batchAt.magic]! ^ batchMagic);
   if (wrongBits !== 0n) {
@@ -28,15 +40,19 @@ export function flippedBatchSize(file: DiskFile, position: number, offset: numbe
     const firstBytes = Math.min(emptySector.length - (position % emptySector.length), batchHeaderBytes);
     const lostBits = BigInt(offset) >> BigInt(64 - 8 * firstBytes);
     if (lostBits !== 0n && !header.subarray(0, firstBytes).some(Boolean)) return null;
-    return isOneBit(wrongBits) && fits(size) && syndromeOf(read(0, size)) === 0 ? size : null;
+    if (!isOneBit(wrongBits) || !fits(size) || syndromeOf(read(0, size)) !== 0) return null;
+    const offsetByte = batchAt.batchLength - Math.ceil(offsetBits.toString(2).length / 8);
+    return unlessTorn(offsetBits === 0n ? batchAt.magic : offsetByte, size);
   }
   for (let bit = 0; bit < 32; bit++) {
     const other = sizeWith(1 << bit);
     if (!fits(other)) continue;
     const isFollowed = batchBaseOffset(read(other, batchHeaderBytes), 0) === batchLastOffset(header, 0) + 1;
-    if ((isFollowed || other === restBytes) && syndromeOf(read(0, other)) === 0) return other;
+    if ((isFollowed || other === restBytes) && syndromeOf(read(0, other)) === 0)
+      return unlessTorn(batchAt.batchLength + 3 - (bit >> 3), other);
   }
-  return fits(size) && hasFlippedContent(read(0, size)) ? size : null;
+  const wrongByte = fits(size) ? flippedByteOf(read(0, size)) : null;
+  return wrongByte === null ? null : unlessTorn(wrongByte, size);
 }
 
 function syndromeOf(batch: Buffer): number {
@@ -44,13 +60,13 @@ function syndromeOf(batch: Buffer): number {
 }
 
 /** A CRC is linear, so what a flip does to it depends only on the bit's distance from the end. */
-function hasFlippedContent(batch: Buffer): boolean {
-  if (batch.includes(emptySector)) return false;
+function flippedByteOf(batch: Buffer): number | null {
+  if (batch.includes(emptySector)) return null;
   const syndrome = syndromeOf(batch);
   let effect = 1;
   for (let bits = 8 * (batch.length - batchAt.attributes); bits > 0; bits--) {
     effect = (effect >>> 1) ^ (-(effect & 1) & castagnoliPolynomial);
-    if (effect === syndrome) return true;
+    if (effect === syndrome) return batchAt.attributes + ((bits - 1) >> 3);
   }
-  return isOneBit(BigInt(syndrome >>> 0));
+  return isOneBit(BigInt(syndrome >>> 0)) ? batchAt.crc + (Math.clz32(syndrome) >> 3) : null;
 }

@@ -186,6 +186,10 @@ class CrashRun {
 
   private check(model: TopicModel): void {
     const log = this.log(model.name);
+    // A power failure can take a segment's name and keep later ones. The log reports that gap, and is truncated there
+    // like a follower's. That must not cost a flushed record.
+    const lost = log.forCleaner.segments.find(({ holes, writtenBytes }) => holes.length > 0 && writtenBytes === 0);
+    if (lost !== undefined) log.truncateTo(lost.baseOffset);
     const served = servedRecords(log);
     const fail = (message: string): never => {
       throw new Error(`${model.name}: ${message}`);
