@@ -120,14 +120,14 @@ export class StartCheck {
   isLastGapWrong(gap: OffsetGap, endOffset: number): boolean {
     const { cleanedOffset, highWatermark, recoveryPoint } = this.options;
     const { cleanupPolicy, follows } = this.state.config;
-    if (follows !== "") return false;
+    // In such a log the gap may be real, and the log from which it was copied may be gone.
+    if (follows !== "" || cleanupPolicy.compact || cleanedOffset !== undefined) return false;
     const changedBits = BigInt(gap.endOffset) ^ BigInt(gap.nextOffset);
     const isConfirmed =
       Math.max(highWatermark, recoveryPoint) >= endOffset || this.has(endOffset, fileSuffix.producerSnapshot);
-    // Compaction spares the active segment, so a real gap there was copied from a log that has the batch too.
     if (isOneBit(changedBits) && !isConfirmed) return true;
     const gaplessEnd = (endOffset - (gap.endOffset - gap.nextOffset)) as Offset;
-    return !cleanupPolicy.compact && cleanedOffset === undefined && [recoveryPoint, highWatermark].includes(gaplessEnd);
+    return [recoveryPoint, highWatermark].includes(gaplessEnd);
   }
 
   /**

@@ -113,13 +113,17 @@ test(
 );
 
 test.each([
-  ["0", []],
-  [String(2 * startMs), ["older:orders"]],
-])("with retention.ms=%s, an old record that only the new primary has raises %j", (retentionMs, raised) =>
-  withFakes(async (fakes) => {
-    const { source, step, subjects, target } = await replaced(fakes);
-    source.stored.get("orders")!.configs["retention.ms"] = retentionMs;
-    target.logOf("orders").start = 1;
-    expect([await step(), subjects()]).toEqual(["", [gap.subject, ...raised]]);
-  })(),
+  ["0", "delete", []],
+  ["0", "compact", ["older:orders"]],
+  [String(2 * startMs), "delete", ["older:orders"]],
+])(
+  "with retention.ms=%s and the policy %s, an old record that only the new primary has raises %j",
+  (retentionMs, policy, raised) =>
+    withFakes(async (fakes) => {
+      const { source, step, subjects, target } = await replaced(fakes);
+      source.stored.get("orders")!.configs["retention.ms"] = retentionMs;
+      source.stored.get("orders")!.configs["cleanup.policy"] = policy;
+      target.logOf("orders").start = 1;
+      expect([await step(), subjects()]).toEqual(["", [gap.subject, ...raised]]);
+    })(),
 );

@@ -82,7 +82,8 @@ export async function aheadProblem(target: Cluster, { copy, followed, topic }: S
 
 /** Each cluster applies retention at its own moments, so a source may still have a record that its copy has deleted. */
 async function hasExpired(source: Cluster, record: PartitionOffset, settings: CopiedSettings | null): Promise<boolean> {
-  const retentionMs = Number((settings && settingOf(settings, "retention.ms")) ?? -1);
+  if (settings === null || settingOf(settings, "cleanup.policy")?.includes("delete") === false) return false;
+  const retentionMs = Number(settingOf(settings, "retention.ms") ?? -1);
   const topicId = source.topics.get(record.topic)?.id;
   if (retentionMs < 0 || topicId === undefined) return false;
   const [fetched] = (await source.fetch([{ ...record, topicId, bytesMax: 1 }])).values();
