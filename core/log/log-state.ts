@@ -93,6 +93,9 @@ export class LogState {
   epochsTrustedFrom = 0;
   /** Whether that file has turned out to be wrong. It then proves nothing that an epoch is not in it. */
   hasMendedEpochs = false;
+  /** The end of the latest appended batch that follows a gap, as those from a compacted log do. */
+  endBehindGap = -1;
+  private confirmedEnd = -1;
   /**
    * Rises whenever the log is truncated, moved or closed. Asynchronous work on the log's files remembers this number when it begins, and begins again if the
    * number has changed in the meantime.
@@ -290,6 +293,20 @@ export class LogState {
       // A full disk must not prevent the log from being used.
       if (!(error instanceof DiskError)) throw error;
       this.environment.logger.warn({ folder: this.folder, code: error.code }, "no producer snapshot could be written");
+    }
+  }
+
+  /** Call this when the log ends behind a real gap, which a start would otherwise take for a flipped bit. */
+  confirmEnd(): void {
+    const earlier = this.confirmedEnd;
+    this.leaveSnapshot();
+    this.confirmedEnd = this.logEndOffset;
+    if (earlier <= this.active.baseOffset || earlier >= this.logEndOffset) return;
+    try {
+      this.removeSnapshot(earlier);
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error;
+      this.environment.logger.warn({ folder: this.folder, code: error.code }, "an old producer snapshot stays");
     }
   }
 

@@ -120,14 +120,14 @@ export class StartCheck {
   isLastGapWrong(gap: OffsetGap, endOffset: number): boolean {
     const { cleanedOffset, highWatermark, recoveryPoint } = this.options;
     const { cleanupPolicy, follows } = this.state.config;
-    // In such a log the gap may be real, and the log from which it was copied may be gone.
-    if (follows !== "" || cleanupPolicy.compact || cleanedOffset !== undefined) return false;
+    if (follows !== "") return false;
     const changedBits = BigInt(gap.endOffset) ^ BigInt(gap.nextOffset);
     const isConfirmed =
       Math.max(highWatermark, recoveryPoint) >= endOffset || this.has(endOffset, fileSuffix.producerSnapshot);
+    // Compaction spares the active segment, so a real gap there was copied, and its append has left a snapshot.
     if (isOneBit(changedBits) && !isConfirmed) return true;
     const gaplessEnd = (endOffset - (gap.endOffset - gap.nextOffset)) as Offset;
-    return [recoveryPoint, highWatermark].includes(gaplessEnd);
+    return !cleanupPolicy.compact && cleanedOffset === undefined && [recoveryPoint, highWatermark].includes(gaplessEnd);
   }
 
   /**

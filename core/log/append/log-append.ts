@@ -288,10 +288,14 @@ export class LogAppender {
     const segment = state.active;
     const { indexIntervalBytes } = state.config;
     this.recent ??= new RecentBatches();
+    let nextOffset: number = state.logEndOffset;
     for (let at = 0; at < bytes.length; ) {
       const size = batchSizeAt(bytes, at);
       const last = storedNextOffset(bytes, at) - 1;
-      this.recent.add(batchBaseOffset(bytes, at), last, segment.sizeBytes, size);
+      const baseOffset = batchBaseOffset(bytes, at);
+      if (baseOffset > nextOffset) state.endBehindGap = last + 1;
+      nextOffset = last + 1;
+      this.recent.add(baseOffset, last, segment.sizeBytes, size);
       segment.noteBatch(size, last, storedMaxTimestamp(bytes, at), indexIntervalBytes);
       at += size;
     }

@@ -289,6 +289,7 @@ export class PendingWrites {
     segment.modifiedMs = state.environment.clock.wallMs();
     state.writtenEndOffset = window.endOffset;
     state.isFullReported = false;
+    if (next === null && state.endBehindGap === window.endOffset) state.confirmEnd();
     if (window.rolled !== null) state.environment.flushSoon(this, segment.baseOffset);
   }
 

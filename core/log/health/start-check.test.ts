@@ -231,6 +231,19 @@ test.each([0, 6, 7, 8, 10, 11, 16, 18, 21, 26, pairBytes - 1])(
   },
 );
 
+test("a follower keeps its last batch behind a real gap, and one snapshot for that", async () => {
+  const replica = await new TestReplica().start();
+  for (const offset of [2n, 7n]) {
+    const batch = batchOf([{ key: "a" }]);
+    batch.writeBigInt64BE(offset);
+    replica.log.append(batch, { origin: "replication", leaderEpoch: 4, nowMs: 2000 });
+    replica.log.writePending();
+  }
+  expect(replica.log.forCleaner.snapshots).toEqual([8]);
+  await kill(replica);
+  expect(replica.log.logEndOffset).toBe(8);
+});
+
 test("a promoted copy keeps its last batch behind a real gap", async () => {
   const replica = await new TestReplica({ follows: "origin" }).start();
   const batch = batchOf([{ key: "a" }]);
