@@ -77,6 +77,8 @@ export async function fillBrokerSample(build: string, root: string): Promise<str
 async function noticesDamage(nodes: ReleasedNodes, before: readonly string[]): Promise<string[]> {
   const { bootstrapServers, loginServers } = nodes;
   rmSync(join(nodes.nodes[0]!.dataDirectory, "codec-zstd-1"), { recursive: true });
+  // With its inventory, the broker would report the loss before the comparison could.
+  rmSync(join(nodes.nodes[0]!.dataDirectory, "log-inventory"));
   await nodes.start(projectDir);
   const found = differencesOf(before, await readBack({ client: current, bootstrapServers, loginServers, ignored }));
   const isNoticed = found.some((text) => text.includes("records"));
