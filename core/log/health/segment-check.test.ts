@@ -164,3 +164,15 @@ test("bytes without a log are held to the rules that the caller names", () => {
   for (const rules of [{ nextOffset: 10 }, { nextOffset: 7, isGapless: true }, { nextOffset: 8, leaderEpochMin: 3 }])
     expect(soundPrefix(bytes, rules)).toMatchObject({ sizeBytes: 0, cause: "order" });
 });
+
+test("a check stores the active segment's index that a read has rebuilt in memory", async () => {
+  const replica = await TestReplica.filled();
+  const path = fileOf(16, ".index");
+  await replica.restart("stop", () => replica.flip(path, 7, 1));
+  const damaged = replica.disk.readFile(path).toString("hex");
+  replica.append();
+  replica.content(22);
+  expect(await replica.scrub()).toContain(path);
+  expect(replica.disk.readFile(path).toString("hex")).not.toContain(damaged);
+  expect(await replica.scrub()).toEqual([]);
+});

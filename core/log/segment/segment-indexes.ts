@@ -73,6 +73,8 @@ const noBytes = Buffer.alloc(0);
 const unwrittenEntriesMax = 1024;
 
 export class SegmentIndexes implements CachedIndex {
+  /** Whether a read has rebuilt the entries, which the files of an active segment would get only at its roll. */
+  hasWrongFile = false;
   /** The limit of size under which `isFull` has last found room; -1 if an entry was added since. */
   private roomyBytes = -1;
   /** Whether an entry was added since `isWriteDue` has last counted them. */
@@ -257,7 +259,7 @@ export class SegmentIndexes implements CachedIndex {
    */
   inspect(endOffset = Number.POSITIVE_INFINITY): { image: IndexImage; areFilesRight: boolean } {
     const { disk } = this.environment;
-    let areFilesRight = true;
+    let areFilesRight = !this.hasWrongFile;
     const entriesOf = (kind: keyof IndexImage, offsetAt: (bytes: Buffer, at: number) => number): Buffer => {
       const file = readIfThere(disk, this.pathOf(kind));
       if (this[kind] === null) return file;
@@ -282,6 +284,7 @@ export class SegmentIndexes implements CachedIndex {
     });
     for (const kind of changed) disk.writeFileAtomic(this.pathOf(kind), image[kind]);
     this.forget();
+    this.hasWrongFile = false;
     this.isFileMade = true;
     this.isFileLonger = false;
     this.hasAbortedFile = disk.status(this.pathOf("aborted")) !== null;

@@ -293,6 +293,7 @@ export class Segment {
     if (fitsBatches(this, entry)) return entry.position;
     this.environment.logger.warn({ path: this.log.path }, "an offset index does not match its segment and is rebuilt");
     rebuildOffsets(this);
+    this.indexes.hasWrongFile = true;
     return this.indexes.entryFor(offset)?.position ?? 0;
   }
 
