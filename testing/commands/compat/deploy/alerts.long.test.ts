@@ -154,6 +154,7 @@ test("a sink whose records were deleted before it read them", async () => {
   await shell("blum topic truncate gaps --before 2 --yes");
   await sink("gaps", { topics: "gaps", "value.converter": "org.apache.kafka.connect.storage.StringConverter" });
   await fires("DataNotice", 'connector="gaps", severity="critical"');
+  await fires("OutputNotCurrent", 'connector="gaps"');
 });
 
 test("a backup that cannot write, and whose source deletes records meanwhile", async () => {
