@@ -410,3 +410,14 @@ test.each([
   await until("the verdict", () => cluster.partition(1, "t").lostRanges.length === ranges.length);
   expect((await report(1)).ranges).toMatchObject(ranges);
 });
+
+test.each([
+  [0n, 2n ** 60n],
+  [-1n, 5n],
+])("a repair's fetch of the offsets %s to %s is refused", async (fetchOffset, repairEndOffset) => {
+  await start([1]);
+  const topics = [{ partitions: [{ partition: 0, fetchOffset, partitionMaxBytes: 1 }] }];
+  const request = { maxWaitMs: 0, minBytes: 0, topics, repairEndOffset };
+  const { errorCode } = await (await cluster.client(1)).ask(ApiKey.Fetch, 15, request);
+  expect(errorCode).toBe(ErrorCode.INVALID_REQUEST);
+});

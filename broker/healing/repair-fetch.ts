@@ -21,6 +21,8 @@ export async function answerRepairFetch(
   if (asked.length !== 1) return { errorCode: ErrorCode.INVALID_REQUEST, responses: [] };
   const { currentLeaderEpoch, fetchOffset, partition: partitionIndex, topicId } = asked[0]!;
   const range = { startOffset: Number(fetchOffset), endOffset: Number(request.repairEndOffset) };
+  if (!Object.values(range).every((offset) => Number.isSafeInteger(offset) && offset >= 0))
+    return { errorCode: ErrorCode.INVALID_REQUEST, responses: [] };
   const response = (errorCode: number, soundStartOffset = range.endOffset, records: Buffer = Buffer.alloc(0)) => ({
     responses: [{ topicId, partitions: [{ partitionIndex, errorCode, highWatermark: -1, soundStartOffset, records }] }],
   });
