@@ -81,6 +81,19 @@ test("a copy ends at the end that was read, and notes transactions and counted p
   expect([await round(), await round({ end: 6 }), cursor.compactedSinceMs]).toEqual([[], ["fetch 5"], null]);
 });
 
+test.each([
+  [500, 4],
+  [501, 2],
+])("%i ms after the copy was complete, one fetch asks for %i of four partitions", async (nowMs, count) => {
+  const { round, source } = copying(plain(0, 1), 4);
+  const fetch = vi.spyOn(source, "fetch");
+  await round({ end: 1 });
+  expect(fetch.mock.calls[0]![0]).toHaveLength(2);
+  fetch.mockClear();
+  await round({ end: 2, nowMs });
+  expect(fetch.mock.calls[0]![0]).toHaveLength(count);
+});
+
 test("each new leader epoch begins with a comparison, and other records stop the copy", async () => {
   const { cursor, round } = copying(plain(0, 1));
   await round();

@@ -45,6 +45,8 @@ export interface CopySink {
 
 /** While one request's batches are stored, the next request is already under way. */
 const lanesPerLeader = 2;
+/** A copy that was complete this recently has little to fetch, and a second lane would only double its requests. */
+const keepingUpMs = 500;
 const partitionsPerFetch = 500;
 const partitionBytesMax = 4 * mebibyte;
 /** Enough for the last batch of most partitions. A larger one is read when its partition is the first of a request. */
@@ -111,10 +113,11 @@ export class LogCopier {
     // Those that have waited longest go first, so that a long backlog starves nobody.
     due.sort((one, other) => (this.#turns.get(one) ?? 0) - (this.#turns.get(other) ?? 0));
     const queues = [...groupBy(due, (cursor) => this.#source.leaderOf(cursor).leaderId).values()];
-    // Each leader gets several fetch loops, so that one fetches while another stores.
-    const lanes = queues.flatMap((queue) =>
-      Array.from({ length: lanesPerLeader }, () => this.#runLane(queue, untilMs)),
-    );
+    // A leader with a backlog gets several fetch loops, so that one fetches while another stores.
+    const lanes = queues.flatMap((queue) => {
+      const laneCount = queue.every(isKeepingUp) ? 1 : lanesPerLeader;
+      return Array.from({ length: laneCount }, () => this.#runLane(queue, laneCount, untilMs));
+    });
     // No lane may still be running when the caller goes on.
     const outcomes = await Promise.allSettled(lanes);
     for (const outcome of outcomes) if (outcome.status === "rejected") throw outcome.reason;
@@ -182,11 +185,11 @@ export class LogCopier {
    * One lane: fetches and stores for the partitions of one leader until the queue is empty or the time is over. The
    * leader's lanes share the queue, and a partition that is still behind goes back into it.
    */
-  async #runLane(queue: Cursor[], untilMs: number): Promise<void> {
+  async #runLane(queue: Cursor[], laneCount: number, untilMs: number): Promise<void> {
     const source = this.#source;
     while (queue.length > 0 && source.clock.monotonicMs() < untilMs) {
       // A lane takes only its share of the queue, so that the other lanes have work too.
-      const taken = queue.splice(0, Math.min(partitionsPerFetch, Math.ceil(queue.length / lanesPerLeader)));
+      const taken = queue.splice(0, Math.min(partitionsPerFetch, Math.ceil(queue.length / laneCount)));
       const results = await source.fetch(taken.map((cursor) => this.#positionOf(cursor)));
       const slices: Slice[] = [];
       const served: Cursor[] = [];
@@ -273,6 +276,9 @@ export class LogCopier {
     };
   }
 }
+
+const isKeepingUp = ({ completeMs, sourceEndMs }: Cursor): boolean =>
+  completeMs !== null && sourceEndMs - completeMs <= keepingUpMs;
 
 /**
  * Notes that compaction has removed records before they were copied. That does not count for an empty copy, which has
