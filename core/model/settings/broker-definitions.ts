@@ -169,7 +169,7 @@ export const nodeDefinitions = define({
   "blumfeld.log.group.commit.enable": blumfeldOnly(bool(false, medium)),
   "blumfeld.log.reserve.bytes": blumfeldOnly(long(-1, medium, atLeast(-1))),
   "blumfeld.clock.leap.delay.ms": blumfeldOnly(long(3600000, low, atLeast(0))),
-  "blumfeld.log.scrub.bytes.per.second": blumfeldOnly(long(8388608, medium, atLeast(0))),
+  "blumfeld.log.scrub.bytes.per.second": blumfeldOnly(long(6291456, medium, atLeast(0))),
   "blumfeld.log.scrub.interval.ms": blumfeldOnly(long(86400000, low, atLeast(1))),
   "blumfeld.log.set.aside.bytes": blumfeldOnly(long(1073741824, low, atLeast(0))),
   "blumfeld.producer.id.min": blumfeldOnly(long(0, low, between(0, 2 ** 49))),

@@ -19,7 +19,7 @@ export const scrubFigures: readonly Figure[] = [
 
 const ordinaryBatchBytes = 16_384;
 /** A pass over these bytes takes this long at the default rate, so one pass follows another. */
-const pass = { bytes: 64 * 2 ** 20, ms: 8000 };
+const pass = { bytes: 48 * 2 ** 20, ms: 8000 };
 /** Includes the pass that begins 30 s after a start. */
 const idleWindow = { startMs: 20_000, ms: 25_000 };
 
