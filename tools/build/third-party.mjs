@@ -39,8 +39,14 @@ export function thirdPartyLicenses(root, metafiles) {
     const [folder] = /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path) ?? [];
     if (folder !== undefined) filesByPackage.set(folder, [...(filesByPackage.get(folder) ?? []), join(root, path)]);
   }
-  const all = Array.from(filesByPackage, ([folder, files]) => packageSection(join(root, folder), files));
-  const sections = [...new Set(all)].sort();
+  // Dozens of packages have exactly the same text, which is printed once below all their names.
+  /** @type {Map<string, Set<string>>} */
+  const headingsByText = new Map();
+  for (const [folder, files] of filesByPackage) {
+    const { heading, text } = packageLicense(join(root, folder), files);
+    headingsByText.set(text, (headingsByText.get(text) ?? new Set()).add(heading));
+  }
+  const sections = Array.from(headingsByText, ([text, headings]) => section([...headings].join("\n"), text)).sort();
   if (sections.length === 0) return "These files bundle no third-party packages.\n";
   return `These files bundle the following third-party packages, each under its own licence.\n${sections.join("")}`;
 }
@@ -59,7 +65,7 @@ export function section(heading, text) {
  * @param {string} folder
  * @param {readonly string[]} files the package's files that are in the bundles
  */
-function packageSection(folder, files) {
+function packageLicense(folder, files) {
   const { author, license, name, version } = JSON.parse(readFileSync(join(folder, "package.json"), "utf8"));
   if (typeof license !== "string")
     throw new Error(`${name} ${version} states no licence in its package.json, so it cannot be bundled`);
@@ -70,7 +76,7 @@ function packageSection(folder, files) {
     .map((file) => readFileSync(join(folder, file), "utf8"));
   const text =
     texts.join("\n") || licenseInReadme(folder) || licenseByName(name, license, author?.name ?? author, files);
-  return section(`${name} ${version} (${license})`, text);
+  return { heading: `${name} ${version} (${license})`, text };
 }
 
 /**
