@@ -17,7 +17,7 @@ test("a step that is cut off is named, and one that has hung fails the run", asy
   });
   expect(await reportOf({ ...endless, deadlineMs: 200, cutOffSeconds: 600 })).toEqual({
     hasPassed: false,
-    text: expect.stringMatching(/FAIL {2}no end after.*\n0 passed, 1 failed$/s),
+    text: expect.stringMatching(/FAIL {2}no end after.*\nFailed: endless\n.*\n0 passed, 1 failed$/s),
   });
 });
 

@@ -106,7 +106,8 @@ export class CiRun {
     const say = this.#say;
     const row = (name: string, ...cells: readonly (number | string)[]): void =>
       say(`${name.padEnd(38)}${cells.map((cell) => String(cell).padStart(9)).join("")}`);
-    for (const { reasons, step } of results.filter(({ failed }) => failed > 0)) {
+    const failures = results.filter(({ failed }) => failed > 0);
+    for (const { reasons, step } of failures) {
       say(`\n== What failed in ${step.name}\n${reasons.join("\n")}`);
       if (step.command.length <= commandLengthMax)
         say(`The whole step: export BLUMFELD_SEED=${this.#seed}; ${step.command}`);
@@ -121,6 +122,8 @@ export class CiRun {
     }
     row("all, some side by side", Math.round(this.elapsedSeconds));
     if (this.leftOut.length > 0) say(`\nThis run has left out:\n${this.leftOut.map((line) => `- ${line}`).join("\n")}`);
+    // A viewer may show only the end of a long output.
+    for (const { reasons, step } of failures) say(`\nFailed: ${step.name}\n${reasons.slice(0, 3).join("\n")}`);
     say(`\n${sumOf(results, "passed")} passed, ${sumOf(results, "failed")} failed`);
     return sumOf(results, "failed") === 0;
   }
