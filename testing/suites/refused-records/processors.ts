@@ -79,7 +79,8 @@ export async function ksqlQuery(trial: Trial): Promise<Outcome> {
     /"errorMessage":"(.*?)","type"/.exec(JSON.stringify(await client.execute("EXPLAIN COPY;")))?.[1] ?? null;
   const isPassed = async () => (await committedOffset(trial, groupId)) > 1;
   await expect.poll(async () => (await failure()) !== null || (await isPassed()), patiently).toBe(true);
-  expect((await trial.admin.listGroups()).map((group) => group.groupId)).toContain(groupId);
+  // The broker cannot confirm the group's name, because it deletes the empty group of a query that has failed.
+  expect((await client.entity("queryDescription", "EXPLAIN COPY;")).queryDescription.consumerGroupId).toBe(groupId);
   const { queries } = await client.entity("queries", "SHOW QUERIES;");
   const { count = 0, example } = queries[0]?.skipped?.find(({ reason }) => reason === "unwritable") ?? {};
   return { failure: await failure(), isPassed: await isPassed(), count, shownReason: example };
