@@ -3,7 +3,7 @@ import { isAlive } from "../../../support/service/started-command.ts";
 import { requireRedDoctor } from "../health/doctor.ts";
 import { dayMs, minuteMs, yearMs } from "../machine/clocks.ts";
 import type { ProcessName, ServiceName } from "../machine/site.ts";
-import { gatewayListens } from "../parts/mqtt-subscriptions.ts";
+import { gatewayCommits } from "../parts/mqtt-subscriptions.ts";
 import { housekeeping, until } from "../waiting.ts";
 import type { World } from "../world.ts";
 import { durationsBetween, durationText } from "./durations.ts";
@@ -55,7 +55,7 @@ async function thawAfter(world: World, ms: number): Promise<void> {
   for (const pid of pids) process.kill(pid, "SIGCONT");
   // A gateway that was frozen inside a transaction has to start again, because another may have adopted its sessions.
   await housekeeping();
-  await until("the MQTT gateway listens", () => gatewayListens(world));
+  await until("the MQTT gateway commits", () => gatewayCommits(world));
 }
 
 /** The services are frozen before they are killed, because the command would restart them at once. */

@@ -35,12 +35,18 @@ async function open(world: World, clientId: string, received?: number[]): Promis
   return client;
 }
 
-export async function gatewayListens(world: World): Promise<boolean> {
+/** A message of QoS 2 from a lasting session needs a transaction, so a gateway that is about to end cannot accept it. */
+export async function gatewayCommits(world: World): Promise<boolean> {
   try {
+    const probe = await open(world, "probe", []);
+    probe.send(publish(version, { topic: "probe", payload: "", qos: 2, packetId: 1 }));
+    await expectSuccess(probe, "PUBLISH");
+    probe.drop();
+    // A clean start removes the session again.
     (await open(world, "probe")).drop();
     return true;
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "ECONNREFUSED") return false;
+    if (/ECONNREFUSED|ECONNRESET|the connection ended|got the reason code/.test(String(error))) return false;
     throw error;
   }
 }
