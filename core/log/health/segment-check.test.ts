@@ -42,6 +42,17 @@ test.each([".index", ".timeindex", ".txnindex", ".snapshot"])("a flipped or remo
   expect(replica.disk.readFile(path).equals(sound)).toBe(true);
 });
 
+test.each([".index", ".timeindex"])("a truncation removes its entries from the %s file at once", async (suffix) => {
+  const { disk, log } = await TestReplica.filled();
+  log.flush();
+  const before = Buffer.from(disk.readFile(fileOf(8, suffix)));
+  log.truncateTo(12 as Offset);
+  const after = disk.readFile(fileOf(8, suffix));
+  const { offsets, times } = log.forCleaner.active.indexes.image();
+  expect(after.length).toBeLessThan(before.length);
+  expect(after.equals(suffix === ".index" ? offsets : times)).toBe(true);
+});
+
 test.each(["partition.metadata", "leader-epoch-checkpoint"])("a flipped %s is written again", async (name) => {
   const replica = await TestReplica.filled();
   replica.log.flush();

@@ -13,6 +13,7 @@ import { fileSuffix } from "../files/file-names.ts";
 import { readIfThere } from "../files/sealed-file.ts";
 import { type AbortedEntry, abortedEntryBytes, readAborted, writeAborted } from "./aborted-entries.ts";
 import { DamagedSegment } from "./damaged-segment.ts";
+import { EntryTable } from "./entry-table.ts";
 
 export const offsetEntryBytes = 8;
 export const timeEntryBytes = 12;
@@ -33,40 +34,6 @@ export interface IndexImage {
 
 const suffixes = { offsets: fileSuffix.offsetIndex, times: fileSuffix.timeIndex, aborted: fileSuffix.transactionIndex };
 const kinds = ["offsets", "times", "aborted"] as const;
-
-/** A growing buffer of entries of equal size. */
-class EntryTable {
-  bytes: Buffer;
-  count: number;
-  /** How many of the entries have already been written to the index file. */
-  written: number;
-  readonly entryBytes: number;
-
-  constructor(entryBytes: number, bytes: Buffer, count: number) {
-    this.entryBytes = entryBytes;
-    this.bytes = bytes;
-    this.count = count;
-    this.written = count;
-  }
-
-  /** Adds an entry at the end and returns its position. */
-  add(): number {
-    const at = this.count * this.entryBytes;
-    if (at + this.entryBytes > this.bytes.length) {
-      const larger = Buffer.allocUnsafeSlow(Math.max(this.bytes.length * 2, 16 * this.entryBytes));
-      this.bytes.copy(larger, 0, 0, at);
-      this.bytes = larger;
-    }
-    this.count++;
-    return at;
-  }
-
-  /** Keeps the first `count` entries. */
-  truncate(count: number): void {
-    this.count = Math.min(this.count, count);
-    this.written = Math.min(this.written, count);
-  }
-}
 
 const noBytes = Buffer.alloc(0);
 /** New entries stay in memory until there are this many. So most writes to a busy log need no second write for the indexes. */
@@ -326,6 +293,26 @@ export class SegmentIndexes implements CachedIndex {
     count = aborted.count;
     while (count > 0 && readInt64(aborted.bytes, (count - 1) * abortedEntryBytes + 18) >= offset) count--;
     this.truncateTable(aborted, count);
+  }
+
+  /**
+   * Removes truncated entries from the files of the offset index and the time index, where they would name the wrong batches until the next write. This needs
+   * no free space. The transaction index waits for `write`, because the log's truncation may not be durable yet.
+   */
+  shortenFiles(): void {
+    const { disk } = this.environment;
+    for (const kind of ["offsets", "times"] as const) {
+      const table = this[kind];
+      if (table === null || !this.isFileLonger) continue;
+      const keptBytes = table.written * table.entryBytes;
+      if ((disk.status(this.pathOf(kind))?.sizeBytes ?? 0) <= keptBytes) continue;
+      const file = disk.open(this.pathOf(kind), "append");
+      try {
+        file.truncate(keptBytes);
+      } finally {
+        file.close();
+      }
+    }
   }
 
   get unwrittenCount(): number {
