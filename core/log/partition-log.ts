@@ -358,7 +358,6 @@ export class PartitionLog {
     checkTruncation(state, offset);
     state.dropSegments(state.segments.filter((segment) => segment.baseOffset > offset));
     state.active.truncate(offset);
-    const { indexes } = state.active;
     state.truncateSegment = state.active;
     if (state.active !== active) state.active.indexes.reopen();
     state.endAt(offset);
@@ -368,7 +367,7 @@ export class PartitionLog {
     state.rebuildProducers(offset, false);
     state.damage.review();
     state.writeEpochs();
-    indexes.shortenFiles();
+    state.active.indexes.shortenFiles();
     return true;
   }
 
