@@ -1,5 +1,6 @@
 // The bucket of a simulated cluster, with its faults, and an operator who switches topics to it and back.
 import { Admin } from "@blumfeld/client";
+import { batchRefreshCrc, wholeSizeAt } from "@blumfeld/core/model";
 import { type RemoteStorage, RemoteStorageError } from "@blumfeld/core/tiering";
 import { InvariantBroken, type SimProcess, type SimWorld } from "../world.ts";
 import type { Load, SimClients } from "./load/load.ts";
@@ -14,6 +15,15 @@ export const bucketSettings = {
 };
 
 const delayMsMax = 5000;
+
+/** Makes the first batch another one that is sound in itself, so that only the checksum in its pointer can tell. */
+function alterFirstBatch(bytes: Buffer): void {
+  const sizeBytes = wholeSizeAt(bytes, 0);
+  if (sizeBytes < 0) return;
+  // The last record ends with its value and the count of its headers.
+  bytes[sizeBytes - 2]! ^= 1;
+  batchRefreshCrc(bytes, 0);
+}
 
 export class SimBucket {
   hasFaults: boolean;
@@ -48,8 +58,10 @@ export class SimBucket {
           });
         const count = (await this.request(process, () => this.bytesOf(key))).copy(target, 0, position);
         this.readCount++;
-        // A batch's own checksum does not cover its leader epoch, which ends at byte 15.
-        if (this.goesWrong()) target[world.chance(0.5) ? 15 : world.below(count)]! ^= 1;
+        if (this.goesWrong()) {
+          if (world.chance(0.5)) alterFirstBatch(target.subarray(0, count));
+          else target[world.below(count)]! ^= 1;
+        }
         return this.goesWrong() ? world.below(count) : count;
       },
       readWhole: (key) => this.request(process, () => this.bytesOf(key)),
