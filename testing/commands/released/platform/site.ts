@@ -217,7 +217,12 @@ export class Site {
       ...running.flatMap(([name, { logFile }]) => errorsIn(logFile, name)),
       ...clusters.flatMap((nodes) => nodes.errors()),
     ];
-    const stopping = Promise.all(running.map(([name, { service }]) => stopProcess(service, how, name)));
+    const stopAll = (some: typeof running) =>
+      Promise.all(some.map(([name, { service }]) => stopProcess(service, how, name)));
+    // A sink only stops cleanly if the catalog still responds to its last commit.
+    const last = running.filter(([name]) => how === "cleanly" && name === "catalog");
+    const first = running.filter((one) => !last.includes(one));
+    const stopping = stopAll(first).then(async (texts) => [...texts, ...(await stopAll(last))]);
     await Promise.all(clients.map((client) => client.close()));
     const unclean = (await stopping).filter((text) => text !== null);
     await Promise.all(clusters.map((nodes) => nodes.stop(how)));
