@@ -73,6 +73,9 @@ export const isUnreadable = ({ state }: DamagedRange): boolean => state !== "rep
 export const partitionOf = ({ partition, topic }: Pick<DamagedRange, "topic" | "partition">): string =>
   `${topic}-${partition}`;
 
+export const unreadableOf = (survey: DamageSurvey, partition: string): BrokerRange[] =>
+  rangesOf(survey).filter((range) => isUnreadable(range) && partitionOf(range) === partition);
+
 /** Damage in a small file of the metadata folder has no offsets. */
 export const offsetsText = ({ endOffset, startOffset }: DamagedRange): string =>
   endOffset > startOffset ? `${startOffset} to ${endOffset - 1}` : "-";

@@ -1,14 +1,7 @@
 // Chooses the ranges that an operator wants to give up, and refuses those that may still be repaired.
 import { clusterMetadataTopic } from "@blumfeld/core/model";
 import { OperationFailure } from "../base/failure.ts";
-import {
-  type BrokerRange,
-  type DamageSurvey,
-  isUnreadable,
-  offsetsText,
-  partitionOf,
-  rangesOf,
-} from "./damage-survey.ts";
+import { type BrokerRange, type DamageSurvey, offsetsText, unreadableOf } from "./damage-survey.ts";
 
 export interface GiveUpRequest {
   /** Such as `orders-0`. */
@@ -22,9 +15,9 @@ export function unreadableIn(
   survey: DamageSurvey,
   { endOffset, partition, startOffset }: GiveUpRequest,
 ): BrokerRange[] {
-  return rangesOf(survey)
-    .filter((range) => isUnreadable(range) && partitionOf(range) === partition)
-    .filter((range) => range.startOffset < endOffset && range.endOffset > startOffset);
+  return unreadableOf(survey, partition).filter(
+    (range) => range.startOffset < endOffset && range.endOffset > startOffset,
+  );
 }
 
 export function planGiveUp(survey: DamageSurvey, request: GiveUpRequest): BrokerRange[] {
