@@ -16,6 +16,7 @@ import {
 } from "@blumfeld/core/replication";
 import type { Partition } from "../partition/partition.ts";
 import type { LeaderVerdict } from "./leader-checks.ts";
+import { isOlderThanTombstones, isThinned } from "./long-absence.ts";
 import type { SavedRecords, SetAside } from "./set-aside.ts";
 
 /**
@@ -68,6 +69,8 @@ export class FetchEntry {
   isAskingLeader = false;
   private hasSaidUnchecked = false;
   private hasSaidOutdated = false;
+  /** Whether the replica is catching up after more than delete.retention.ms; null before the first records. */
+  private wasLongAbsent: boolean | null = null;
   private readonly parts: FetchEntryParts;
 
   constructor(partition: Partition, log: PartitionLog, parts: FetchEntryParts) {
@@ -182,6 +185,22 @@ export class FetchEntry {
     }
   }
 
+  /** Apache Kafka and 0.4 do not name their removals, and a gap does not show whether a tombstone was in it. */
+  private warnOfMissedRemovals(log: PartitionLog, records: Buffer): void {
+    const { leaderId, partition, parts } = this;
+    const { logEndOffset } = log;
+    this.wasLongAbsent ??= isOlderThanTombstones(log, parts.wallMs());
+    if (!this.wasLongAbsent || !isThinned(records, logEndOffset)) return;
+    this.wasLongAbsent = false;
+    void parts.askLeaderToCheck(partition, logEndOffset).then((verdict) => {
+      if (verdict !== "unsupported") return;
+      parts.logger.warn(
+        { partition: partition.name, leaderId, logEndOffset },
+        "the replica may keep deleted keys: it was more than delete.retention.ms behind, and its leader is Apache Kafka or an earlier release and has compacted since; reassign the partition away from this broker and back",
+      );
+    });
+  }
+
   private copyAgain(log: PartitionLog, startOffset: Offset, isLeaderDamaged: boolean): void {
     const { logger } = this.parts;
     const fields = { partition: this.partition.name, logEndOffset: log.logEndOffset };
@@ -217,6 +236,7 @@ export class FetchEntry {
       }
       const trusted = this.trustedPartOf(records);
       if (trusted === null) return 0;
+      if (this.wasLongAbsent !== false) this.onDisk(() => this.warnOfMissedRemovals(log, trusted));
       // A replica without room still takes the leader's log start offset, because that may free its disk.
       if (this.append(log, trusted)) bytes = trusted.length;
       else if (!this.isOutOfSpace) return 0;
@@ -225,6 +245,7 @@ export class FetchEntry {
     }
     const highWatermark = Number(fetched.highWatermark);
     this.lagOffsets = Math.max(0, highWatermark - log.logEndOffset);
+    if (this.lagOffsets === 0) this.wasLongAbsent = false;
     partition.followLeader(highWatermark, Number(fetched.logStartOffset));
     return bytes;
   }
@@ -346,8 +367,10 @@ export class FetchEntry {
   private cutAt(log: PartitionLog, offset: number): void {
     this.onDisk(() => {
       rareBranch("sim-cluster", "a replica truncates its log");
+      const { logEndOffset } = log;
       truncateToLastBatch(log, offset as Offset);
-      log.forCleaner.removals.lowerTo(log.logEndOffset);
+      // A new replica ends below its leader's removals, which stay valid as long as its records do.
+      if (log.logEndOffset < logEndOffset) log.forCleaner.removals.lowerTo(log.logEndOffset);
       afterTruncation(this.position, log);
       if (log.isTruncationUnsynced) this.settleTruncation(log);
     });

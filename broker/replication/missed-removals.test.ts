@@ -1,8 +1,10 @@
 // Tests that a replica whose log has gone back behind a removed tombstone copies the leader's log again.
 import { type Offset, RecordBatchBuilder } from "@blumfeld/core/model";
 import { ApiKey } from "@blumfeld/core/protocol";
+import { quietLogger } from "@blumfeld/testing/support/log/fixtures.ts";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { DataCluster, until } from "../test-support/data-cluster.ts";
+import { FetchEntry } from "./fetch-entry.ts";
 
 let cluster: DataCluster;
 let oldBytes: Buffer;
@@ -74,4 +76,40 @@ test("the old log stays while the leader is damaged", async () => {
   const { lines } = await cluster.restart(2);
   await until("the wait", () => lines.some((line) => line.includes("when the leader's damage")));
   expect([cluster.bytes(2, "users"), cluster.partition(1, "users").isr]).toEqual([oldBytes, [1]]);
+});
+
+test.each([
+  [1, true, 1],
+  [1, false, 0],
+  [0, true, 0],
+  [2, true, 0],
+])(
+  "a replica that ends at %i, under a leader that names no removals (foreign: %s)",
+  async (offset, isForeign, count) => {
+    await goBackTo(offset);
+    cluster.log(1, "users").forCleaner.removals.lowerTo(0);
+    const { complaints } = cluster.node(1).broker.parts.healing;
+    vi.spyOn(complaints, "check").mockResolvedValue((isForeign ? null : "sound") as never);
+    const { lines } = await cluster.restart(2);
+    await inSync();
+    const warnings = () => lines.filter((line) => line.includes("may keep deleted keys"));
+    await until("the verdict", () => warnings().length >= count);
+    expect(warnings()).toHaveLength(count);
+  },
+);
+
+test.each([
+  [4, 9],
+  [3, 3],
+])("a truncation to %i leaves the removals of an unfinished copy at %i", async (offset, removedEndOffset) => {
+  cluster.node(2).broker.parts.replication!.close();
+  const log = cluster.log(2, "users");
+  log.forCleaner.removals.raiseTo(9);
+  const parts = { logger: quietLogger, monotonicMs: () => 0, setAside: { save: async () => null } };
+  const entry = new FetchEntry(cluster.partition(2, "users"), log, parts as never);
+  entry.position.state = "truncating";
+  vi.spyOn(log, "highWatermark", "get").mockReturnValue(offset as Offset);
+  entry.begin();
+  await until("the truncation", () => log.logEndOffset === offset);
+  expect(log.forCleaner.removals.endOffset).toBe(removedEndOffset);
 });

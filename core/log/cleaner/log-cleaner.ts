@@ -230,7 +230,7 @@ export class LogCleaner {
         pace: this.pace,
         nowMs: expiryNowMs(clock),
         wallMs: clock.wallMs(),
-        removalFloor: this.removalFloorOf(log),
+        removalFloor: () => this.removalFloorOf(log),
         isStopping: () => this.isStopping,
       });
       this.note(report, (clock.monotonicMs() - startMs) / 1000);

@@ -51,7 +51,7 @@ export interface CleaningOptions {
   /** The wall clock, which is ahead of `nowMs` after a leap. Default: `nowMs`. */
   readonly wallMs?: number;
   /** All other replicas are compacted below this offset. Default: there are no other replicas. */
-  readonly removalFloor?: number;
+  readonly removalFloor?: () => number;
   /** Whether the cleaner is being stopped. */
   readonly isStopping: () => boolean;
 }
@@ -121,8 +121,8 @@ class PartitionCleaner {
     const keysMax = Math.ceil((firstUncleanableOffset - firstDirtyOffset) / options.loadFactor) + 2;
     const slotsMax = Math.floor(options.dedupeBytes / offsetMapSlotBytes);
     this.map = new OffsetMap(Math.min(keysMax, slotsMax), options.loadFactor, state.environment.random.uint32());
-    const { nowMs, removalFloor = Number.POSITIVE_INFINITY } = options;
-    this.gate = new RemovalGate(removalFloor, { cleanedOffset: firstDirtyOffset, nowMs }, state.heldRemovals);
+    const { nowMs } = options;
+    this.gate = new RemovalGate(this.removalFloor, { cleanedOffset: firstDirtyOffset, nowMs }, state.heldRemovals);
   }
 
   async run(): Promise<CleaningReport> {
@@ -418,6 +418,12 @@ class PartitionCleaner {
     const first = this.state.segments.indexOf(group[0]!);
     const isThere = first >= 0 && group.every((segment, index) => this.state.segments[first + index] === segment);
     if (!isThere) throw new CleaningAborted("segments were deleted");
+    // A replica that was added during this pass may have copied the records that a released tombstone cancels.
+    if (this.gate.exceeds(this.removalFloor)) throw new CleaningAborted("another replica needs the tombstones");
+  }
+
+  private get removalFloor(): number {
+    return this.options.removalFloor?.() ?? Number.POSITIVE_INFINITY;
   }
 }
 

@@ -153,3 +153,15 @@ test("a marker goes although the other replicas are always some passes behind", 
   }
   expect(has(1)).toBe(false);
 });
+
+test.each([99, Number.POSITIVE_INFINITY])(
+  "a replica that is added during a pass with the floor %d keeps the tombstone",
+  async (first) => {
+    put("key", null);
+    await pass();
+    const floors = [first];
+    cleaner.replicasCleanedOffset = () => floors.shift() ?? 0;
+    await pass();
+    expect([has(0), log.forCleaner.removals.endOffset]).toEqual([true, 0]);
+  },
+);

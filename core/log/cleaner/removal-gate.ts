@@ -26,6 +26,8 @@ export function isReleased(held: HeldRemovals | null, floor: number): boolean {
 export class RemovalGate {
   /** The offset behind the last tombstone or marker that was released because of other replicas' reports. */
   releasedEndOffset = 0;
+  /** The same, also if there were no other replicas. */
+  private neededFloor = 0;
   private readonly floor: number;
   /** Markers with a later delete horizon stay. */
   private readonly markerHorizonMsMax: number;
@@ -67,7 +69,13 @@ export class RemovalGate {
     return false;
   }
 
+  /** Whether this floor would have held something that was released. */
+  exceeds(floor: number): boolean {
+    return this.neededFloor > floor;
+  }
+
   private noteReleased(offset: number): void {
+    this.neededFloor = Math.max(this.neededFloor, offset + 1);
     if (Number.isFinite(this.floor)) this.releasedEndOffset = Math.max(this.releasedEndOffset, offset + 1);
   }
 
