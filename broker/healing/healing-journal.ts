@@ -1,5 +1,5 @@
 // What a broker remembers across restarts: where the scrubber is, and the latest repairs. The damage itself is kept by
-// each log. So losing this file only makes the scrubber start over, and it is written without a sync.
+// each log. So losing this file only costs reports and the scrubber's place, and it is written without a sync.
 import { type Clock, type Disk, DiskError, type Logger } from "@blumfeld/core/base";
 import { dayMs } from "@blumfeld/core/java";
 import { encodeSealed, type LogManager, ReplacedFile, readSealed } from "@blumfeld/core/log";
@@ -13,6 +13,11 @@ export interface ReportedRange extends OffsetRange {
   readonly detail: string;
 }
 
+export interface ForcedRange extends OffsetRange {
+  readonly topicId: string;
+  readonly partition: number;
+}
+
 export interface JournalParts {
   readonly disk: Disk;
   readonly logManager: Pick<LogManager, "directories">;
@@ -24,12 +29,17 @@ const fileName = "scrub-checkpoint";
 const endedCountMax = 200;
 const endedKeptMs = 7 * dayMs;
 
-type Saved = Pick<HealingJournal, "cursor" | "lastPassMs"> & { readonly ended: ReportedRange[] };
+type Saved = Pick<HealingJournal, "cursor" | "lastPassMs"> & {
+  readonly ended: ReportedRange[];
+  readonly forced?: ForcedRange[];
+};
 
 export class HealingJournal {
   /** The partition and the offset at which the scrubber continues; null between two passes. */
   cursor: { readonly name: string; readonly offset: number } | null = null;
   lastPassMs = -1;
+  /** The ranges that were given up by force, and that not all other replicas have been compared with. */
+  forced: ForcedRange[] = [];
   private ended: ReportedRange[] = [];
   private readonly parts: JournalParts;
   private readonly file: ReplacedFile;
@@ -51,7 +61,8 @@ export class HealingJournal {
     try {
       if (path === null || parts.disk.status(path) === null) return;
       const saved = readSealed<Saved>(parts.disk, path);
-      if (saved !== null) ({ cursor: this.cursor, ended: this.ended, lastPassMs: this.lastPassMs } = saved);
+      if (saved !== null)
+        ({ cursor: this.cursor, ended: this.ended, forced: this.forced = [], lastPassMs: this.lastPassMs } = saved);
       else parts.logger.info({ path }, "the scrubber's checkpoint is incomplete, so the scrubber starts over");
     } catch (error) {
       this.onFailure(error);
@@ -69,10 +80,10 @@ export class HealingJournal {
   }
 
   async save(): Promise<void> {
-    const { cursor, ended, lastPassMs, path } = this;
+    const { cursor, ended, forced, lastPassMs, path } = this;
     if (path === null) return;
     try {
-      await this.file.replaceAsync(path, encodeSealed({ cursor, lastPassMs, ended }), () => !this.isClosed);
+      await this.file.replaceAsync(path, encodeSealed({ cursor, lastPassMs, ended, forced }), () => !this.isClosed);
       this.isFailing = false;
     } catch (error) {
       this.onFailure(error);

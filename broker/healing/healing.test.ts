@@ -421,3 +421,70 @@ test.each([
   const { errorCode } = await (await cluster.client(1)).ask(ApiKey.Fetch, 15, request);
   expect(errorCode).toBe(ErrorCode.INVALID_REQUEST);
 });
+
+async function crash(id: number): Promise<void> {
+  cluster.log(id, "t").flush();
+  cluster.kill(id);
+  await cluster.restart(id);
+}
+
+test.each([true, false])("a replica returns after a forced give-up, with the records: %s", async (hasRecords) => {
+  await start([1, 2]);
+  cluster.kill(2);
+  if (!hasRecords) flip(2, 3);
+  flip(1, 3);
+  await complain(3);
+  expect(await giveUp(1, 3, 4, true)).toBe(0);
+  await healing(1).journal.save();
+  healing(1).journal.forced = [];
+  healing(1).journal.load();
+  expect(healing(1).journal.forced).toHaveLength(1);
+  await cluster.restart(2);
+  await until("the comparison", () => healing(1).journal.forced.length === 0);
+  const details = (await report(1)).ranges.map(({ detail }) => detail).join();
+  expect(details.includes("the replicas differ: broker 2 has records that broker 1")).toBe(hasRecords);
+});
+
+test("a range that may have ended a transaction is given up only by force", async () => {
+  await start([1]);
+  const builder = new RecordBatchBuilder();
+  builder.append(Date.now(), "key", "old");
+  const batch = builder.build({ transactional: true, producerId: 5, producerEpoch: 0, baseSequence: 0 });
+  cluster.log(1, "t").append(batch, { origin: "coordinator", leaderEpoch: 0, nowMs: Date.now() });
+  await produce(1, 3);
+  for (const offset of [13, 14]) flip(1, offset);
+  await complain(13);
+  await crash(1);
+  const consequence = "the transaction of producer 5 from offset 12 is aborted, even if it was committed";
+  expect(await giveUp(1, 13, 15)).toContain(consequence);
+  expect([await errorAt(13), await giveUp(1, 13, 15, true)]).toEqual([ErrorCode.CORRUPT_MESSAGE, 0]);
+  expect((await report(1)).ranges[0]!.detail).toContain(consequence);
+});
+
+test("a damaged last batch that a start cuts off is reported once", async () => {
+  await start([1]);
+  flip(1, 11);
+  await crash(1);
+  healing(1).repairs.look(cluster.partition(1, "t"));
+  expect((await report(1)).ranges).toMatchObject([
+    { startOffset: 11n, state: "given-up", detail: expect.stringContaining("has cut the log at offset 11") },
+  ]);
+});
+
+test.each(["cleanedOffset", "removals"])(
+  "a repair waits until the source's %s reaches the removed tombstones",
+  async (what) => {
+    await start([1, 2]);
+    const [own, other] = [cluster.log(1, "t").forCleaner, cluster.log(2, "t").forCleaner];
+    own.removals.raiseTo(8);
+    own.segments[0]!.log.truncate(7 * batchBytes);
+    own.segments[0]!.writtenBytes = own.segments[0]!.sizeBytes = 7 * batchBytes;
+    flip(1, 6);
+    await complain(6);
+    expect(await giveUp(1, 0, 8)).toContain("could bring deleted keys back");
+    if (what === "removals") other.removals.raiseTo(8);
+    else other.cleanedOffset = offsetOf(8);
+    healing(1).onBrokersChanged();
+    await whole(1);
+  },
+);

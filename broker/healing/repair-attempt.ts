@@ -92,10 +92,10 @@ async function copy(
     while (!next.done) {
       signal.throwIfAborted();
       if (isHeldBack(next.value)) return { text: `${nameOf(source)}: it has given records up`, kind: "gap" };
-      const { isForeign } = source;
+      const { cleanedOffset, isForeign } = source;
       const part = { startOffset: offsetOf(next.value.startOffset), endOffset: offsetOf(range.endOffset) };
       // A peer that does not check its log cannot tell a gap from a file that it has lost.
-      const options = { isForeign, allowsGaps: allowsGaps && !isForeign };
+      const options = { cleanedOffset, isForeign, allowsGaps: allowsGaps && !isForeign };
       const outcome = await repairRange(log, part, runFrom(part.startOffset), options);
       if (outcome.kind === "retry") return { text: "the log was busy", kind: "local" };
       if (outcome.kind === "refused")

@@ -23,10 +23,16 @@ export async function answerRepairFetch(
   const range = { startOffset: Number(fetchOffset), endOffset: Number(request.repairEndOffset) };
   if (!Object.values(range).every((offset) => Number.isSafeInteger(offset) && offset >= 0))
     return { errorCode: ErrorCode.INVALID_REQUEST, responses: [] };
-  const response = (errorCode: number, soundStartOffset = range.endOffset, records: Buffer = Buffer.alloc(0)) => ({
-    responses: [{ topicId, partitions: [{ partitionIndex, errorCode, highWatermark: -1, soundStartOffset, records }] }],
-  });
   const partition = parts.partitions.get(parts.metadata.image.topics.byId.get(topicId)?.name ?? "", partitionIndex);
+  const log = partition?.log;
+  // This is taken before the read, because a compaction may end during it.
+  const endOffset = Math.max(log?.cleanedOffset ?? 0, log?.forCleaner.removals.endOffset ?? 0);
+  const removals = { endOffset, isLeaderDamaged: false };
+  const response = (errorCode: number, soundStartOffset = range.endOffset, records: Buffer = Buffer.alloc(0)) => ({
+    responses: [
+      { topicId, partitions: [{ partitionIndex, errorCode, highWatermark: -1, soundStartOffset, records, removals }] },
+    ],
+  });
   if (partition?.topicId !== topicId) return response(ErrorCode.NOT_LEADER_OR_FOLLOWER);
   const problem = partition.fetchProblem(currentLeaderEpoch, false);
   if (problem !== ErrorCode.NONE) return response(problem);

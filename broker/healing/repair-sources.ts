@@ -26,6 +26,8 @@ export interface RepairSource {
   readonly name: string;
   /** True once a peer has turned out to be Apache Kafka or an earlier release, which does not check its log. */
   readonly isForeign: boolean;
+  /** How far a peer has said that it is compacted. A disk that has gone back is behind the other replicas. */
+  readonly cleanedOffset?: number;
   /** All that the source has of this range, in order. Rejects with SourceUnavailable if it cannot tell. */
   pieces(range: OffsetRange): AsyncGenerator<SourcePiece, void>;
 }
@@ -83,6 +85,7 @@ function pieceOf(
 class PeerSource implements RepairSource {
   readonly name: string;
   isForeign = false;
+  cleanedOffset = 0;
   private readonly parts: SourceParts;
   private readonly partition: Partition;
   private readonly log: PartitionLog;
@@ -152,6 +155,7 @@ class PeerSource implements RepairSource {
     if (this.partition.leaderEpoch !== leaderEpoch) throw new SourceUnavailable("the leader has changed");
     const { errorCode, highWatermark, records, soundStartOffset } = fetched;
     this.isForeign = soundStartOffset < 0;
+    this.cleanedOffset = Number(fetched.removals?.endOffset ?? 0);
     if (errorCode === ErrorCode.CORRUPT_MESSAGE || errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) return null;
     if (errorCode !== ErrorCode.NONE) throw new SourceUnavailable(errorOf(errorCode).name);
     // The response's bytes are valid only in this round of the event loop.

@@ -5,6 +5,7 @@ import { type DamagedRange, giveUpRange, type PartitionLog } from "@blumfeld/cor
 import { ErrorCode } from "@blumfeld/core/protocol";
 import { RequestError } from "../base/request-context.ts";
 import type { Partition } from "../partition/partition.ts";
+import { ForcedRanges } from "./forced-ranges.ts";
 import type { HealingJournal, ReportedRange } from "./healing-journal.ts";
 import { attemptRepair, type CopiedRange, type Obstacle } from "./repair-attempt.ts";
 import { type SourceParts, sourcesOf } from "./repair-sources.ts";
@@ -52,9 +53,11 @@ export class Repairs {
   private readonly parts: RepairsParts;
   private readonly replicas = new Map<Partition, DamagedReplica>();
   private readonly turns = new OneAtATime();
+  private readonly forced: ForcedRanges;
 
   constructor(parts: RepairsParts) {
     this.parts = parts;
+    this.forced = new ForcedRanges(parts);
   }
 
   get damaged(): Partition[] {
@@ -85,6 +88,8 @@ export class Repairs {
   look(partition: Partition): void {
     const { clock, logger, onFitness, signal } = this.parts;
     if (signal.aborted) return;
+    this.reportTruncation(partition);
+    this.forced.look(partition);
     const known = this.replicas.get(partition);
     if (known !== undefined) {
       known.attemptCount = 0;
@@ -101,6 +106,17 @@ export class Repairs {
     );
     this.schedule(partition, replica, 0);
     onFitness();
+  }
+
+  private reportTruncation(partition: Partition): void {
+    const damage = partition.log?.forCleaner.damage;
+    if (damage === undefined || damage.truncatedOffset === null) return;
+    const { clock, journal, logger } = this.parts;
+    const range = { startOffset: damage.truncatedOffset, endOffset: damage.truncatedOffset + 1 };
+    damage.truncatedOffset = null;
+    const detail = `the start has cut the log at offset ${range.startOffset}, at damage that does not look like an unfinished write. The records from there on are lost unless another replica had them; check the disk`;
+    logger.warn({ partition: partition.name }, detail);
+    journal.add(reported(partition, range, { state: "given-up", detail }, clock.wallMs()));
   }
 
   private schedule(partition: Partition, replica: DamagedReplica, delayMs: number): void {
@@ -189,8 +205,10 @@ export class Repairs {
           );
       }
       for (const range of ranges) {
-        await drop(partition.log!, range);
-        this.onGivenUp(partition, range, "an operator has given them up");
+        const isWaiting = replica.findings.get(offsetsOf(range))!.state === "waiting";
+        const consequences = await drop(partition.log!, range, isForced);
+        if (isWaiting) this.forced.add(partition, range);
+        this.onGivenUp(partition, range, ["an operator has given them up", ...consequences].join("; "));
       }
     });
   }
@@ -202,15 +220,26 @@ export class Repairs {
   }
 
   close(): void {
+    this.forced.close();
     for (const { timer } of this.replicas.values()) timer?.cancel();
   }
 }
 
-async function drop(log: PartitionLog, range: DamagedRange): Promise<void> {
-  const outcome = await giveUpRange(log, range).catch((error: unknown) => {
+/** Returns what that has done to records outside the range. */
+async function drop(log: PartitionLog, range: DamagedRange, isForced: boolean): Promise<string[]> {
+  const consequences: string[] = [];
+  const onGuess = (guesses: readonly string[]): void => {
+    consequences.push(...guesses);
+    if (isForced) return;
+    throw new RequestError(
+      ErrorCode.INVALID_REQUEST,
+      `${offsetsOf(range)} may hold transaction markers. Without them, ${guesses.join("; ")}. Save those records with read_uncommitted, then force the request`,
+    );
+  };
+  const outcome = await giveUpRange(log, range, onGuess).catch((error: unknown) => {
     throw error instanceof DiskError ? new RequestError(ErrorCode.KAFKA_STORAGE_ERROR, error.message) : error;
   });
-  if (outcome.kind === "repaired") return;
+  if (outcome.kind === "repaired") return consequences;
   throw new RequestError(
     ErrorCode.KAFKA_STORAGE_ERROR,
     outcome.kind === "retry" ? "the log was busy; try again" : outcome.reason,

@@ -59,7 +59,7 @@ export interface ScrubOptions extends CallOptions {
 
 /** Options of `giveUpRange`. */
 export interface GiveUpOptions extends CallOptions {
-  /** Also gives up a range that is "waiting", although an absent replica may have it. Default: false. */
+  /** Also gives up a range that is "waiting", although an absent replica may have it, or one with unknown transaction markers. Default: false. */
   readonly isForced?: boolean;
 }
 

@@ -44,7 +44,7 @@ describe("after an unclean stop", () => {
     }
   });
 
-  test("one changed byte anywhere in a batch ends the log before it", () => {
+  test("one changed byte anywhere in a batch costs that batch only", () => {
     const world = logWorld();
     filled(world, 3).release();
     const whole = world.disk.readFile(name(0, ".log"));
@@ -55,11 +55,11 @@ describe("after an unclean stop", () => {
       bytes[at]! ^= 0x55;
       harmed.disk.makeDirectory(folder);
       harmed.disk.writeFileAtomic(name(0, ".log"), bytes);
-      const end = harmed.load().logEndOffset;
+      const { damage, logEndOffset } = harmed.load();
       // The checksum covers neither the base offset nor the leader epoch of a batch. So a changed epoch or a higher offset is not noticed when the log is
       // loaded.
       const offsetOrEpoch = at - batchBytes < 8 || (at - batchBytes >= 12 && at - batchBytes < 16);
-      if (!offsetOrEpoch) expect([at, end]).toEqual([at, 2]);
+      if (!offsetOrEpoch) expect([at, logEndOffset, damage]).toMatchObject([at, 6, [{ startOffset: 2, endOffset: 4 }]]);
     }
   });
 
@@ -122,16 +122,26 @@ describe("after an unclean stop", () => {
     expect(world.load({ isGapless: true }).segmentBaseOffsets).toEqual([0, 4]);
   });
 
-  test("segments after a damaged one go", () => {
+  test("segments after a torn one go", () => {
     const world = logWorld({ segmentBytes: 200 });
     filled(world, 8).release();
     const damaged = world.disk.readFile(name(4, ".log"));
-    damaged[70]! ^= 3;
+    damaged.fill(0, 70);
     world.disk.writeFileAtomic(name(4, ".log"), damaged);
     const log = world.load();
     expect([log.logEndOffset, log.segmentBaseOffsets]).toEqual([4, [0, 4]]);
     expect(world.disk.status(name(8, ".log"))).toBeNull();
     expect(world.disk.status(name(8, ".index"))).toBeNull();
+  });
+
+  test.each([1, 3])("an offline repair ends the log at the wrong bits %i", (bits) => {
+    const world = logWorld({ segmentBytes: 200 });
+    filled(world, 8).release();
+    const damaged = world.disk.readFile(name(4, ".log"));
+    damaged[70]! ^= bits;
+    world.disk.writeFileAtomic(name(4, ".log"), damaged);
+    const log = world.load({ truncatesAtDamage: true });
+    expect([log.logEndOffset, log.segmentBaseOffsets]).toEqual([4, [0, 4]]);
   });
 
   test("nothing below the recovery point is read", () => {

@@ -51,6 +51,8 @@ export interface LoadOptions {
   readonly isGapless?: boolean;
   /** The records below this offset were on the device, so damage among them is not a torn write. Default: `recoveryPoint`. */
   readonly syncedOffset?: number;
+  /** True for an offline repair, which has no peer to fill a damaged range from. */
+  readonly truncatesAtDamage?: boolean;
   /** What the previous process has recorded about the log's files. */
   readonly inventory?: LogInventory | undefined;
   /** The entries of the partition's folder, if the caller has listed them already. */
@@ -414,7 +416,8 @@ export class LogLoader {
     const isFlipped = (): boolean =>
       this.check.flippedSize(segment, segment.sizeBytes, endOffset) !== null ||
       (gap !== null && this.check.flippedSize(segment, gap.position, gap.nextOffset) !== null);
-    const mayHaveHoles = isIncomplete && !isSuperseded && (isKnown || isFlipped());
+    const isDecayed = isIncomplete && !isSuperseded && this.check.isDecayedAt(segment, segment.sizeBytes);
+    const mayHaveHoles = isIncomplete && !isSuperseded && (isKnown || isDecayed || isFlipped());
     if (!this.surveyed.has(segment) && (mayHaveHoles || epochs.mendBatches(segment, this.options.recoveryPoint))) {
       state.epochs.restore(listed);
       yield* this.survey(segment, end, isUnsure);
@@ -439,6 +442,7 @@ export class LogLoader {
     const rest = fileBytes - segment.sizeBytes;
     // `truncate` is the number of removed bytes that count as lost. Preallocated bytes that were never written do not count.
     const truncate = isKept || (state.config.preallocate && isZero(segment, fileBytes)) ? 0 : rest;
+    if (isDecayed && !isKept) state.damage.truncatedOffset = endOffset;
     if (isKept) segment.sizeBytes = fileBytes;
     else if (rest > 0) segment.log.truncate(segment.sizeBytes);
     segment.writtenBytes = segment.sizeBytes;

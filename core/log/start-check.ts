@@ -1,6 +1,6 @@
 // Compares a log's files at a start with what is known about them, by names and sizes, and finds the holes of the segments
 // that differ. Only those are read.
-import { batchHeaderBytes, type Offset, storedSizeAt } from "../model/index.ts";
+import { batchAt, batchHeaderBytes, batchMagic, type Offset, storedSizeAt } from "../model/index.ts";
 import { encodePartitionMetadata } from "./files/checkpoint-files.ts";
 import { damageFileName, fileNameOffset, fileSuffix, offsetFileName, partitionFile } from "./files/file-names.ts";
 import { differsInOneBit } from "./files/sealed-file.ts";
@@ -19,8 +19,8 @@ import type { LoadOptions } from "./log-loader.ts";
 import { type LogState, writePlainFile } from "./log-state.ts";
 import { decodeAborted, encodeAborted } from "./segment/aborted-entries.ts";
 import type { OffsetGap } from "./segment/batch-order.ts";
-import { endsInZeros, flippedBatchSize, isOneBit, sectorEndOf } from "./segment/flipped-bit.ts";
-import type { DamagedRange, Hole } from "./segment/holes.ts";
+import { endsInZeros, flippedBatchSize, hasWrongLength, isOneBit, sectorEndOf } from "./segment/flipped-bit.ts";
+import type { ByteSpan, DamagedRange, Hole } from "./segment/holes.ts";
 import { Segment } from "./segment/segment.ts";
 import { offsetEntryBytes, timeEntryBytes } from "./segment/segment-indexes.ts";
 import { HeaderWalk, type Reading } from "./segment/segment-reader.ts";
@@ -75,6 +75,11 @@ export class StartCheck {
     }
   }
 
+  /** The quorum judges the metadata log. */
+  private get keepsUnsyncedDamage(): boolean {
+    return !this.state.isGapless && this.options.truncatesAtDamage !== true;
+  }
+
   get syncedOffset(): number {
     return this.options.syncedOffset ?? this.options.recoveryPoint;
   }
@@ -110,9 +115,15 @@ export class StartCheck {
     );
     // One trace of a power failure explains all holes in what was not synced.
     const isDecay = doubtful.every((hole) => isDecayed(segment, hole));
-    const isCommitted = (hole: Hole): boolean =>
-      hole.startOffset < hole.endOffset && hole.endOffset <= this.options.highWatermark;
-    const torn = holes.findIndex((hole) => doubtful.includes(hole) && !(isDecay && isCommitted(hole)));
+    // The saved high watermark is some seconds old, so records above it may be committed too.
+    const isProven = (hole: Hole): boolean =>
+      this.keepsUnsyncedDamage &&
+      hole.cause === "checksum" &&
+      Number.isFinite(hole.endOffset) &&
+      !coversSector(segment, hole);
+    const isKept = (hole: Hole): boolean =>
+      hole.startOffset < hole.endOffset && (hole.endOffset <= this.options.highWatermark || isProven(hole));
+    const torn = holes.findIndex((hole) => doubtful.includes(hole) && !(isDecay && isKept(hole)));
     segment.holes = torn < 0 ? holes : holes.slice(0, torn);
   }
 
@@ -152,9 +163,21 @@ export class StartCheck {
     return true;
   }
 
-  /** The size of the batch at that place if one flipped bit explains its damage, or null. The quorum judges the metadata log. */
+  /** The size of the batch at that place if one flipped bit explains its damage, or null. */
   flippedSize(segment: Segment, position: number, offset: number): number | null {
-    return this.state.isGapless ? null : flippedBatchSize(segment.log, position, offset);
+    return this.keepsUnsyncedDamage ? flippedBatchSize(segment.log, position, offset) : null;
+  }
+
+  /** Whether the damaged batch at that place has its full length, and no trace of a power failure. */
+  isDecayedAt(segment: Segment, position: number): boolean {
+    if (!this.keepsUnsyncedDamage) return false;
+    const header = Buffer.alloc(batchHeaderBytes);
+    const sizeBytes = storedSizeAt(header, 0, segment.log.read(header, position));
+    // A batch with a wrong magic byte has no length to go by.
+    const isReadable = sizeBytes > 0 && header[batchAt.magic]! <= batchMagic;
+    const endPosition = position + (isReadable ? sizeBytes : batchHeaderBytes);
+    if (endPosition > segment.writtenBytes) return hasWrongLength(segment.log, position);
+    return isDecayed(segment, { position, endPosition });
   }
 
   private isDamage(segment: Segment, hole: Hole): boolean {
@@ -289,11 +312,17 @@ export class StartCheck {
   }
 }
 
+/** On some file systems, a power failure leaves a whole sector with the bytes of a deleted file. */
+function coversSector({ writtenBytes }: Segment, { endPosition, position }: ByteSpan): boolean {
+  const start = position === 0 ? 0 : sectorEndOf(position - 1);
+  return start < endPosition && Math.min(sectorEndOf(start), writtenBytes) <= endPosition;
+}
+
 /**
  * Whether the hole's bytes were written and have changed since. Committed records need not have been synced, and a power
  * failure leaves a file too short, or runs of zeros.
  */
-function isDecayed({ log, writtenBytes }: Segment, { endPosition, position }: Hole): boolean {
+function isDecayed({ log, writtenBytes }: Segment, { endPosition, position }: ByteSpan): boolean {
   const bytes = Buffer.alloc(batchHeaderBytes);
   log.read(bytes, position);
   if (endPosition === writtenBytes && position + storedSizeAt(bytes, 0) !== endPosition) return false;

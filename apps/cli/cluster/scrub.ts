@@ -36,7 +36,10 @@ export function addScrubCommand(io: CliIo, cluster: Command): void {
     .addOption(new Option("--status", "start no check").conflicts("giveUp"))
     .option("--give-up <topic-partition>", "drop the offsets of which no sound copy exists")
     .option("--offsets <first-last>", "with --give-up: only the damage within these offsets")
-    .option("--force", "with --give-up: also offsets that an unavailable replica or bucket may have");
+    .option(
+      "--force",
+      "with --give-up: also offsets that an unavailable replica or bucket may have, or lost transaction markers",
+    );
   withYes(command)
     .addHelpText("after", examples)
     .action((topics: string[], flags: ScrubFlags) => {

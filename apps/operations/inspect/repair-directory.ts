@@ -43,6 +43,7 @@ export function repairDirectory(disk: Disk, check: DirectoryCheck, logger: Logge
         recoveryPoint: start,
         logStartOffset: start,
         highWatermark: start,
+        truncatesAtDamage: true,
         isGapless: topicPartition.topic === clusterMetadataTopic,
       },
     );

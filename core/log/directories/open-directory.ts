@@ -290,5 +290,5 @@ function megabytes(bytes: number): string {
 /** Tells the operator what was found after an unclean shutdown, what was done, and what is left to do. */
 function truncationMessage(partition: string, truncatedBytes: number, logEndOffset: number): string {
   const found = `the log of ${partition} had ${truncatedBytes} bytes after offset ${logEndOffset} that are not complete, undamaged batches`;
-  return `${found}; they were removed. After a crash this is a write that was never acknowledged. If many bytes were removed, the disk may be damaged: look for the records in a replica or a backup before they are overwritten`;
+  return `${found}; they were removed. After a crash this is usually an unfinished write. If many bytes were removed, the disk may be damaged: look for the records in a replica or a backup before they are overwritten`;
 }

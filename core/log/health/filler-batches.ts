@@ -38,8 +38,14 @@ export function emptyBatches({ epochs }: LogState, startOffset: number, endOffse
   return Buffer.concat(batches);
 }
 
+export interface Filler {
+  readonly batches: Buffer;
+  /** A sentence for each transaction whose outcome these batches may change. */
+  readonly guesses: readonly string[];
+}
+
 /** `open`: the producers that have an open transaction at the start of the range. */
-export function fillerBatches(state: LogState, hole: Hole, range: OffsetRange, open: readonly ProducerEntry[]): Buffer {
+export function fillerBatches(state: LogState, hole: Hole, range: OffsetRange, open: readonly ProducerEntry[]): Filler {
   const { endOffset, startOffset } = range;
   const aborted = abortedEntries(state, startOffset, endOffset);
   const markers = new Map<number, Buffer>();
@@ -50,6 +56,7 @@ export function fillerBatches(state: LogState, hole: Hole, range: OffsetRange, o
   // A transaction that is neither aborted nor still open was committed. If its own marker follows, a second does no harm.
   // But a recovery across the range has lost the outcome. Then it is aborted, or the producer's next commit would include it.
   const isKnown = state.damage.blindSpot === null;
+  const guesses: string[] = [];
   let free: number = startOffset;
   for (const producer of isKnown ? open : mayHaveEnded(state, hole, open)) {
     const { producerId, transactionFirstOffset } = producer;
@@ -57,6 +64,10 @@ export function fillerBatches(state: LogState, hole: Hole, range: OffsetRange, o
     if (isKnown && state.producers.entry(producerId)?.transactionFirstOffset === transactionFirstOffset) continue;
     while (markers.has(free)) free++;
     if (free < endOffset) markers.set(free, markerBatch(isKnown ? "commit" : "abort", producerId, producer));
+    if (isKnown) continue;
+    const outcome =
+      free < endOffset ? "is aborted, even if it was committed" : "ends as that producer's next marker says";
+    guesses.push(`the transaction of producer ${producerId} from offset ${transactionFirstOffset} ${outcome}`);
   }
   const batches: Buffer[] = [];
   let nextOffset: number = startOffset;
@@ -65,7 +76,7 @@ export function fillerBatches(state: LogState, hole: Hole, range: OffsetRange, o
     batches.push(emptyBatches(state, nextOffset, offset), marker);
     nextOffset = offset + 1;
   }
-  return Buffer.concat([...batches, emptyBatches(state, nextOffset, endOffset)]);
+  return { batches: Buffer.concat([...batches, emptyBatches(state, nextOffset, endOffset)]), guesses };
 }
 
 /** The producers whose marker a recovery may have missed in the hole. A hole of one batch tells by its size and header. */

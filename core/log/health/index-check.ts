@@ -12,6 +12,8 @@ export class IndexCheck {
   private offsetAt = 0;
   private timeAt = 0;
   private maxTimestamp = -1;
+  /** Whether an entry would show the loss of the last visited batch. The first batch has no entry of its own. */
+  namesLastBatch = true;
 
   constructor({ offsets, times }: IndexImage, baseOffset: number) {
     this.offsets = offsets;
@@ -23,14 +25,18 @@ export class IndexCheck {
     const { baseOffset, offsets, times } = this;
     const last = batchLastOffset(head, at) - baseOffset;
     this.maxTimestamp = Math.max(this.maxTimestamp, batchMaxTimestamp(head, at));
-    if (this.positionAt + offsetEntryBytes <= offsets.length && offsets.readInt32BE(this.positionAt + 4) === position)
-      this.positionAt += offsetEntryBytes;
+    const isIndexed =
+      this.positionAt + offsetEntryBytes <= offsets.length && offsets.readInt32BE(this.positionAt + 4) === position;
+    if (isIndexed) this.positionAt += offsetEntryBytes;
+    this.namesLastBatch = isIndexed || position === 0;
     if (this.offsetAt < this.positionAt && offsets.readInt32BE(this.offsetAt) === last)
       this.offsetAt += offsetEntryBytes;
     if (this.timeAt + timeEntryBytes > times.length || readInt64(times, this.timeAt) !== this.maxTimestamp) return;
     const first = isOldMessage(head, at) ? 0 : batchBaseOffset(head, at) - baseOffset;
     const offset = times.readInt32BE(this.timeAt + 8);
-    if (offset >= first && offset <= last) this.timeAt += timeEntryBytes;
+    if (offset < first || offset > last) return;
+    this.timeAt += timeEntryBytes;
+    this.namesLastBatch = true;
   }
 
   /** Whether the batches have confirmed all entries. Zeros may follow these, because Apache Kafka preallocates the files. */

@@ -29,6 +29,8 @@ export class KnownDamage {
   /** Has a segment checked in the background. PartitionLog sets this function. */
   suspect: (segment: Segment) => void = () => {};
   isRepairing = false;
+  /** Where the start has cut off damage that does not look like a torn write. Null once that is reported. */
+  truncatedOffset: number | null = null;
   private readonly state: LogState;
   private saved = nothingSaved;
 

@@ -24,6 +24,8 @@ export interface RepairOptions {
   readonly allowsGaps?: boolean;
   /** The source does not hold back this replica's compaction, so it may have records whose tombstones are gone here. */
   readonly isForeign?: boolean;
+  /** The source has no records that a tombstone or marker below this offset cancels. Default: it has none at all. */
+  readonly cleanedOffset?: number | undefined;
 }
 
 export interface RepairRefusal {

@@ -278,3 +278,26 @@ test.each([8, 16])("the segment %i is repaired if it is cut while the log is ope
     expect(replica.content()).toBe(peer.content());
   }
 });
+
+test.each([
+  [16, 15, "refused"],
+  [16, 16, "repaired"],
+  [0, 0, "repaired"],
+])("with tombstones removed up to %i, a copy compacted up to %i is %s", async (removed, cleanedOffset, kind) => {
+  const replica = await TestReplica.filled(compact);
+  await replica.manager.cleanerTick();
+  replica.log.forCleaner.removals.raiseTo(removed);
+  replica.flip(fileOf(0), 70);
+  await replica.scrub();
+  // A part of the copy has the size of the damaged bytes, but other records.
+  const part = [...peer.batches()][0]!.subarray(0, pairBytes);
+  for (const source of [[part], peer.batches()])
+    expect(await repairRange(replica.log, replica.log.damage[0]!, source, { cleanedOffset })).toMatchObject({ kind });
+});
+
+test("an outdated source repairs a range of which it has the same bytes", async () => {
+  const replica = await damagedAt([10]);
+  replica.log.forCleaner.removals.raiseTo(16);
+  await repairRange(replica.log, rangeOf(10, 12), peer.batches(), { cleanedOffset: 0 });
+  expect(replica.content()).toBe(peer.content());
+});

@@ -62,6 +62,14 @@ export function repairRange(
         if (mayRevive && !isCut && copy.bytes > holeBytes)
           throw new CopyRefused("the copy is less compacted than this replica, and could bring deleted keys back");
         if (copy.endsLikeHole(pass.segment.log)) copy.nextOffset = hole.endOffset;
+        // An outdated source has at least the records that were here. So it has no others if the size is the same.
+        const removedOffset = pass.state.removals.endOffset;
+        const isOutdated = removedOffset > Math.max(copy.startOffset, options.cleanedOffset ?? removedOffset);
+        const isWhole = copy.startOffset === hole.startOffset && copy.nextOffset === hole.endOffset;
+        if (isOutdated && !(isWhole && copy.bytes === holeBytes))
+          throw new CopyRefused(
+            `its copy could bring deleted keys back, because it is not compacted up to offset ${removedOffset}; wait for its compaction, or reassign this replica`,
+          );
         return copy.nextOffset;
       };
       const approve = (draft: SegmentDraft): Promise<void> => coverAborted(pass, draft, copy);
@@ -73,13 +81,22 @@ export function repairRange(
   });
 }
 
-/** Gives up the records of a damaged range, so that readers and followers get past it. Rejects with DiskError. */
-export function giveUpRange(log: PartitionLog, range: OffsetRange): Promise<RepairOutcome> {
+/**
+ * Gives up the records of a damaged range, so that readers and followers get past it. Rejects with DiskError. `onGuess`
+ * learns of transactions whose outcome is unknown; if it throws, the range stays damaged.
+ */
+export function giveUpRange(
+  log: PartitionLog,
+  range: OffsetRange,
+  onGuess?: (guesses: readonly string[]) => void,
+): Promise<RepairOutcome> {
   return atHole(log, range, async (pass, hole) => {
     const lost = { startOffset: range.startOffset, endOffset: Math.min(range.endOffset, hole.endOffset) as Offset };
     const fill = async (draft: SegmentDraft): Promise<number> => {
       pass.checkStill();
-      await draft.add(fillerBatches(pass.state, hole, lost, draft.replay.open));
+      const { batches, guesses } = fillerBatches(pass.state, hole, lost, draft.replay.open);
+      if (guesses.length > 0) onGuess?.(guesses);
+      await draft.add(batches);
       return lost.endOffset;
     };
     await rewriteSegment(pass, { hole, startOffset: lost.startOffset, fill });

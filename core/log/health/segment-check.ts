@@ -93,6 +93,7 @@ class SegmentCheck {
     const { baseOffset, holes: known, writtenBytes } = segment;
     const endOffset = pass.endOf(segment) as Offset;
     const { image, areFilesRight } = segment.indexes.inspect(segment.sizeBytes > writtenBytes ? endOffset : undefined);
+    const isClosed = segment !== state.active;
     const producers = snapshotEntries(state, baseOffset);
     const indexes = new IndexCheck(image, baseOffset);
     const epochs = new EpochCheck(state);
@@ -131,6 +132,9 @@ class SegmentCheck {
     const isMissing = segment.indexes.filePaths().some((path) => state.environment.disk.status(path) === null);
     if (isMissing || !indexes.isRight || !isAbortedRight) await this.rebuildIndexes(isAbortedRight);
     else if (!areFilesRight) this.replaceIndexes(segment.indexes.inspect().image);
+    // Apache Kafka and earlier releases write no entry that tells a cut file from a compacted one. That is no damage.
+    else if (isClosed && state.config.cleanupPolicy.compact && !indexes.namesLastBatch)
+      await this.rebuildIndexes(true, (complete) => segment.indexes.replace(complete));
   }
 
   /** The file was removed. If it is still open, its batches are copied from there. */
@@ -184,7 +188,10 @@ class SegmentCheck {
     }
   }
 
-  private async rebuildIndexes(isAbortedRight: boolean): Promise<void> {
+  private async rebuildIndexes(
+    isAbortedRight: boolean,
+    store = (image: IndexImage): void => this.replaceIndexes(image),
+  ): Promise<void> {
     const { pass } = this;
     const { segment, state } = pass;
     if (segment.sizeBytes > 0) await pass.closeSegment();
@@ -201,7 +208,7 @@ class SegmentCheck {
     draft.closeTimeIndex();
     draft.indexLastBatch(state.config);
     const aborted = isAbortedRight ? segment.indexes.inspect().image.aborted : encodeAborted(transactions.derived);
-    this.replaceIndexes({ ...draft.indexes.image(), aborted });
+    store({ ...draft.indexes.image(), aborted });
     segment.forgetTimestamps();
   }
 

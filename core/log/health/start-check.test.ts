@@ -299,3 +299,50 @@ test.each([
   await replica.restart("crash", () => replica.disk.open(fileOf(0), "append").truncate(2 * batches[0]!.length));
   expect(replica.ranges).toEqual([[2, 3]]);
 });
+
+test.each([
+  ["its records", 62, 6, 0x55],
+  ["its header", 0, 30, 0x55],
+  ["its length", 8, 4, 0xff],
+])("many wrong bits above the saved high watermark cost one batch, in %s", async (_name, at, size, byte) => {
+  const replica = await TestReplica.filled();
+  await kill(replica, () => replica.disk.open(fileOf(16), "append").write([Buffer.alloc(size, byte)], pairBytes + at));
+  const { forCleaner, logEndOffset } = replica.log;
+  expect([logEndOffset, replica.ranges, forCleaner.damage.truncatedOffset]).toEqual([24, [[18, 20]], null]);
+});
+
+test.each([
+  ["overwritten", 0x55, 0, 22],
+  ["unwritten", 0, 0, null],
+  ["cut", 0x55, 1, null],
+])("a last batch whose end is %s is truncated, and reported unless it is torn", async (_name, byte, cut, offset) => {
+  const replica = await TestReplica.filled();
+  await kill(replica, () => {
+    const file = replica.disk.open(fileOf(16), "append");
+    file.write([Buffer.alloc(9, byte)], 4 * pairBytes - 9);
+    file.truncate(4 * pairBytes - cut);
+  });
+  expect([replica.log.logEndOffset, replica.log.forCleaner.damage.truncatedOffset]).toEqual([22, offset]);
+});
+
+test("a scrub completes the index of a compacted segment from another release, so that a cut is found", async () => {
+  const replica = await new TestReplica({ indexIntervalBytes: 4096 }).start();
+  for (let count = 0; count < 3; count++) replica.append();
+  replica.log.roll();
+  for (let count = 0; count < 2; count++) replica.append();
+  expect([await replica.scrub(), replica.disk.readFile(fileOf(0, ".index")).length]).toEqual([[], 0]);
+  replica.config = { ...replica.config, cleanupPolicy: { compact: true, delete: false } };
+  await replica.restart("stop");
+  expect([await replica.scrub(), replica.log.segmentCount]).toEqual([[], 2]);
+  await replica.restart("crash", () => replica.disk.open(fileOf(0), "append").truncate(2 * pairBytes));
+  expect(replica.ranges).toEqual([[4, 6]]);
+});
+
+test("an unsynced sector with other bytes ends the log, which is reported", async () => {
+  const replica = await new TestReplica().start();
+  replica.append();
+  replica.append(batchOf([{ key: "a", value: "x".repeat(1000) }]));
+  replica.append();
+  await kill(replica, () => replica.disk.open(fileOf(0), "append").write([Buffer.alloc(512, 7)], 512));
+  expect([replica.log.logEndOffset, replica.ranges, replica.log.forCleaner.damage.truncatedOffset]).toEqual([2, [], 2]);
+});

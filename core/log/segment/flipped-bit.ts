@@ -55,6 +55,17 @@ export function flippedBatchSize(file: DiskFile, position: number, offset: numbe
   return wrongByte === null ? null : unlessTorn(wrongByte, size);
 }
 
+/** Whether a batch that claims to reach beyond the file is whole, up to its successor or the file's end. */
+export function hasWrongLength(file: DiskFile, position: number): boolean {
+  const rest = Buffer.alloc(Math.min(file.sizeBytes() - position, batchBytesMax));
+  if (file.read(rest, position) < batchHeaderBytes) return false;
+  const nextOffset = Buffer.alloc(8);
+  const offsetCount = BigInt(rest.readInt32BE(batchAt.lastOffsetDelta) + 1);
+  nextOffset.writeBigUInt64BE(BigInt.asUintN(64, rest.readBigUInt64BE(batchAt.baseOffset) + offsetCount));
+  const ends = [rest.indexOf(nextOffset, batchHeaderBytes), rest.length];
+  return ends.some((end) => end > 0 && syndromeOf(rest.subarray(0, end)) === 0);
+}
+
 function syndromeOf(batch: Buffer): number {
   return crc32c(batch.subarray(batchAt.attributes)) ^ batch.readInt32BE(batchAt.crc);
 }
