@@ -475,7 +475,8 @@ test.each(["cleanedOffset", "removals"])(
   "a repair waits until the source's %s reaches the removed tombstones",
   async (what) => {
     await start([1, 2]);
-    const [own, other] = [cluster.log(1, "t").forCleaner, cluster.log(2, "t").forCleaner];
+    const own = cluster.log(1, "t").forCleaner;
+    const other = cluster.log(2, "t").forCleaner;
     own.removals.raiseTo(8);
     own.segments[0]!.log.truncate(7 * batchBytes);
     own.segments[0]!.writtenBytes = own.segments[0]!.sizeBytes = 7 * batchBytes;
@@ -488,3 +489,12 @@ test.each(["cleanedOffset", "removals"])(
     await whole(1);
   },
 );
+
+test("a damaged last batch that the leader still has is only logged", async () => {
+  await start([1, 2]);
+  flip(2, 11);
+  await crash(2);
+  await whole(2);
+  expect(logged(2)).toContain("has cut the log at offset 11");
+  expect((await report(2)).ranges).toEqual([]);
+});

@@ -116,6 +116,8 @@ export class Repairs {
     damage.truncatedOffset = null;
     const detail = `the start has cut the log at offset ${range.startOffset}, at damage that does not look like an unfinished write. The records from there on are lost unless another replica had them; check the disk`;
     logger.warn({ partition: partition.name }, detail);
+    // With peers, the replica catches up, and nothing need be lost.
+    if (partition.replicas.length > 1) return;
     journal.add(reported(partition, range, { state: "given-up", detail }, clock.wallMs()));
   }
 
