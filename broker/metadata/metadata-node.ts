@@ -75,6 +75,9 @@ import { startLocalController } from "./local-controller.ts";
 import { applyDynamicSettings, bootstrapAddress, leaseMsOf, staticVoters } from "./node-settings.ts";
 import { ProducerIdBlocks } from "./producer-id-blocks.ts";
 
+/** The wrong cluster id may be one peer's. So a node with metadata leaves the others this time to elect a leader. */
+const foreignGraceMs = 15_000;
+
 /** Thrown if a configured controller belongs to another cluster than this node's directories. */
 export class ForeignCluster extends Error {
   override name = "ForeignCluster";
@@ -154,13 +157,13 @@ export class MetadataNode implements MetadataSource, ClusterAccess {
   private readonly producerIds: ProducerIdBlocks;
   private offlineDirectories: Uuid[] = [];
   private isClosed = false;
-  private readonly foreign: { readonly isForeign: boolean };
+  private readonly foreign: { readonly refuseAtMs: number };
 
   private constructor(
     options: MetadataNodeOptions,
     publisher: MetadataPublisher,
     quorum: QuorumReplica,
-    foreign: { readonly isForeign: boolean },
+    foreign: { readonly refuseAtMs: number },
   ) {
     this.foreign = foreign;
     const { clock, logger, random, settings, storage, timers } = options;
@@ -251,7 +254,7 @@ export class MetadataNode implements MetadataSource, ClusterAccess {
       );
       bootstrap = null;
     }
-    const foreign = { isForeign: false };
+    const foreign = { refuseAtMs: Number.POSITIVE_INFINITY };
     const started = QuorumReplica.start({
       ...options,
       isController,
@@ -287,7 +290,8 @@ export class MetadataNode implements MetadataSource, ClusterAccess {
       snapshotSource: () => publisher.snapshotRecords(),
       needsSnapshot: () => publisher.needsSnapshot,
       onForeignCluster: () => {
-        foreign.isForeign = true;
+        const graceMs = options.log.logEndOffset === 0 ? 0 : foreignGraceMs;
+        foreign.refuseAtMs = Math.min(foreign.refuseAtMs, options.clock.monotonicMs() + graceMs);
       },
     });
     if (started.kind === "refused") return started;
@@ -464,7 +468,7 @@ export class MetadataNode implements MetadataSource, ClusterAccess {
     let loggedMs = clock.monotonicMs();
     while (!this.isClosed && !(await this.isCaughtUp())) {
       if (this.quorum.failure !== null) throw this.quorum.failure;
-      if (this.foreign.isForeign) throw new ForeignCluster(this.clusterId);
+      if (clock.monotonicMs() >= this.foreign.refuseAtMs) throw new ForeignCluster(this.clusterId);
       if (clock.monotonicMs() - loggedMs > catchUpSilenceMs) {
         loggedMs = clock.monotonicMs();
         logger.warn(
