@@ -42,3 +42,14 @@ test("the encoding keeps the first epoch, the last committed ones and all uncomm
   expect(() => Lineage.decode(Buffer.alloc(9))).toThrow("9 bytes");
   expect(() => Lineage.decode(Buffer.alloc(8, 0xff))).toThrow("invalid integer");
 });
+
+test.each([
+  [900, 200, false],
+  [900, 201, true],
+  [900, 0, true],
+  [0, 0, false],
+])("epochs from the times %i and %i are compared with a snapshot from 200", (firstMs, secondMs, isOther) => {
+  const beginning = lineage([1, 0, 10, 11, firstMs], [3, 10, 20, 33, secondMs]);
+  const reason = beginning.contradiction(lineage([9, 20, 21, -1, 200]));
+  expect(reason).toEqual(isOther ? expect.stringContaining("clock was ahead") : null);
+});

@@ -143,7 +143,7 @@ export class Lineage {
     const twin = this.firstTwin(other);
     if (twin !== undefined)
       return twin.startOffset === 0 ? foundedTwice : `epoch ${twin.epoch} has different records in the two histories`;
-    if (isFoundedAfter(this, other) || isFoundedAfter(other, this)) return foundedTwice;
+    if (isFoundedAfter(this, other) || isFoundedAfter(other, this)) return foundedLater;
     const both = new Lineage();
     for (const span of [...this.spans, ...other.spans].sort((one, next) => one.epoch - next.epoch)) both.add(span);
     for (const [index, { epoch, startOffset }] of both.spans.entries()) {
@@ -157,6 +157,9 @@ export class Lineage {
 }
 
 const foundedTwice = "controllers have begun a new cluster with this cluster's id, on empty disks or by a recovery";
+const foundedLater =
+  "the two histories share no offset, and the earlier offsets have the later times. Either a controller's clock was " +
+  `ahead and this node has only fallen behind, or ${foundedTwice}`;
 
 function deniesBeginning(span: EpochSpan, twin: EpochSpan): boolean {
   return span.crc >= 0 && (twin.startOffset < span.startOffset || (twin.crc >= 0 && twin.crc !== span.crc));
@@ -164,11 +167,14 @@ function deniesBeginning(span: EpochSpan, twin: EpochSpan): boolean {
 
 /**
  * A cluster that had deleted the beginning of its log before its upgrade shares no offset with one that is founded
- * again. Only then do the clocks decide: a history cannot begin after its own continuation.
+ * again. Only then do the clocks decide: a history cannot begin after its own continuation. One epoch that began
+ * in time shows that a clock was ahead at the founding, and has been corrected.
  */
 function isFoundedAfter({ spans }: Lineage, { spans: [continuation] }: Lineage): boolean {
   if (spans[0]?.startOffset !== 0 || continuation === undefined || continuation.timestampMs <= 0) return false;
-  return spans.at(-1)!.endOffset <= continuation.startOffset && spans[0].timestampMs > continuation.timestampMs;
+  if (spans.at(-1)!.endOffset > continuation.startOffset) return false;
+  const times = spans.map(({ timestampMs }) => timestampMs).filter((timeMs) => timeMs > 0);
+  return times.length > 0 && times.every((timeMs) => timeMs > continuation.timestampMs);
 }
 
 /** For the header of a snapshot that begins a history of its own, which contradicts every other. */
