@@ -45,7 +45,6 @@ import { QuorumStateWriter } from "./storage/quorum-state-writer.ts";
 const electionBackoffMsBase = 50;
 /** After this many elections lost in a row, the upper bound of the random wait no longer doubles. Usually it has reached the configured maximum earlier. */
 const electionDoublingsMax = 10;
-const unknownVoterId = -1;
 
 export type NodeEndpoints = readonly { readonly nodeId: number; readonly host: string; readonly port: number }[];
 
@@ -143,7 +142,7 @@ export class QuorumCore {
     const mayBeWiped = this.logEnd.endOffset === 0 && (knowsNoVoters || (this.kraftVersion === 0 && this.isVoter));
     const peerIds = this.peerIds ?? [];
     // A dynamic voter that has lost its whole folder knows no voters, so it never knows that it has heard of all logs.
-    const otherVoterIds = knowsNoVoters || (this.isIncomplete && peerIds.length === 0) ? [unknownVoterId] : peerIds;
+    const otherVoterIds = knowsNoVoters || (this.isIncomplete && peerIds.length === 0) ? null : peerIds;
     const { clock, logger } = options;
     const waitMs = this.settings.emptyVoterWaitMs;
     this.emptyVoter = mayBeWiped || this.isIncomplete ? new EmptyVoter({ otherVoterIds, waitMs, clock, logger }) : null;

@@ -6,7 +6,8 @@ import type { Clock, Logger } from "../../base/index.ts";
 import type { SnapshotId } from "./metadata-quorum.ts";
 
 export interface EmptyVoterParts {
-  readonly otherVoterIds: readonly number[];
+  /** Null if the node has lost the list of voters too. It can then compare nothing, and only a wait of 0 lets it vote. */
+  readonly otherVoterIds: readonly number[] | null;
   /** How long to wait for the logs of absent voters; -1 means no limit. */
   readonly waitMs: number;
   readonly clock: Pick<Clock, "monotonicMs">;
@@ -23,13 +24,14 @@ export class EmptyVoter {
   private readonly logEnds = new Map<number, SnapshotId>();
   private waitingSinceMs: number | null = null;
   private isOver = false;
+  private hasDeclined = false;
 
   constructor(parts: EmptyVoterParts) {
     this.parts = parts;
   }
 
   onVoteRequest(voterId: number, logEnd: SnapshotId): void {
-    if (this.parts.otherVoterIds.includes(voterId)) this.logEnds.set(voterId, logEnd);
+    if (this.parts.otherVoterIds?.includes(voterId)) this.logEnds.set(voterId, logEnd);
   }
 
   /** Whether this voter may help to elect a node, also itself, whose log ends there. */
@@ -38,9 +40,24 @@ export class EmptyVoter {
     const isNewCluster = [logEnd, ...known].every(({ endOffset }) => endOffset === 0);
     // Most voters may have lost their disks, which looks the same. Only a wait without a limit covers that too.
     if (this.isOver || (isNewCluster && this.parts.waitMs >= 0)) return true;
+    if (this.parts.otherVoterIds === null) return this.votesBlindly();
     const absent = this.parts.otherVoterIds.filter((id) => !this.logEnds.has(id));
     if (absent.length === 0 && known.every((other) => isUpToDate(logEnd, other))) return true;
     return this.hasWaited(absent);
+  }
+
+  private votesBlindly(): boolean {
+    const { logger, waitMs } = this.parts;
+    if (waitMs === 0) return this.hasWaited([]);
+    if (!this.hasDeclined)
+      logger.warn(
+        {},
+        "this controller has lost its metadata, so it votes only when it has caught up with a leader; start the other " +
+          "controllers. If too few have their metadata, run `blum cluster recover`, or restart this one with " +
+          "blumfeld.quorum.empty.voter.wait.ms=0, which may lose the latest changes",
+      );
+    this.hasDeclined = true;
+    return false;
   }
 
   private hasWaited(absent: readonly number[]): boolean {

@@ -1,5 +1,6 @@
 // Damage in the metadata folder, found by a start, by the scrubber, or on the way to another node.
 import { describe, expect, test } from "vitest";
+import { quorumSettingsDefault } from "../quorum-options.ts";
 import {
   firstSegment,
   folder,
@@ -65,7 +66,7 @@ describe("a start", () => {
     expect(quorum.leader?.id).toBeUndefined();
   });
 
-  test("without a folder, and so without a list of voters, votes only after the wait", async () => {
+  test("without a folder, and so without a list of voters, votes only if the operator says so", async () => {
     const quorum = await TestQuorum.founded();
     const [one, two] = quorum.nodes;
     await quorum.stop(...quorum.voters);
@@ -77,6 +78,12 @@ describe("a start", () => {
     expect(quorum.leader?.id).toBeUndefined();
     expect(two.quorum!.damage).toMatchObject([{ state: "waiting" }]);
     await quorum.pass(35_000);
+    expect(quorum.leader?.id).toBeUndefined();
+    expect(two.logged.filter((line) => line.includes("wait.ms=0"))).toHaveLength(1);
+    await quorum.stop(two);
+    quorum.options = { ...quorum.options, settings: { ...quorumSettingsDefault, emptyVoterWaitMs: 0 } };
+    await quorum.start(two);
+    expect(two.logged.join()).toContain("may be lost");
     expect([two.names, two.quorum!.damage]).toEqual([all, []]);
   });
 

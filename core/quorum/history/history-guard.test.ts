@@ -155,6 +155,7 @@ test("a voter that has lost even the list of voters does not elect one that lack
   await quorum.start(wiped!);
   quorum.options = {};
   await quorum.start(behind!);
+  await quorum.pass(35_000);
   expect([wiped!.problem, quorum.leader?.id]).toEqual([null, undefined]);
   await quorum.start(leader);
   expect(behind!.names).toEqual([...all, "delta"]);
