@@ -11,6 +11,8 @@ export function createListGroupsHandler(parts: GroupHandlerParts): Handler<typeo
     let errorCode: number = ErrorCode.NONE;
     const found: ListedGroup[] = [];
     for (const shard of parts.coordinators.groups.host.shards()) {
+      // No other broker lists the groups of a partition that this one leads and cannot load.
+      if (shard.currentState === "failed") errorCode = ErrorCode.COORDINATOR_NOT_AVAILABLE;
       shard.read(
         "ListGroups",
         (groups) => groups.administration.list(statesFilter, typesFilter),

@@ -24,6 +24,7 @@ export function createListTransactionsHandler(parts: TransactionHandlerParts): H
       unnoted(parts.authorizer).authorize(context, AclOperation.Describe, ResourceType.TransactionalId, id);
     const found: Transaction[] = [];
     for (const shard of parts.coordinators.transactions.host.shards()) {
+      if (shard.currentState === "failed") return { ...nothing, errorCode: ErrorCode.COORDINATOR_NOT_AVAILABLE };
       const unavailable = shard.unavailableCode();
       if (unavailable === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS) return { ...nothing, errorCode: unavailable };
       if (unavailable !== null) continue;

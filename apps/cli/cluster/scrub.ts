@@ -1,11 +1,13 @@
 // `blum cluster scrub`: checks the replicas now, shows damage and repairs, and gives lost offsets up.
 import type { Admin } from "@blumfeld/client";
-import { counted, sleep } from "@blumfeld/core/base";
+import { counted, errorMessage, sleep } from "@blumfeld/core/base";
+import { type Finding, warning } from "@blumfeld/core/base/findings";
 import { systemClock, systemTimers } from "@blumfeld/host/process";
 import { type DamageSurvey, isUnreadable, rangesOf, surveyDamage } from "@blumfeld/operations/damage/damage-survey";
 import { type GiveUpRequest, planGiveUp, unreadableIn } from "@blumfeld/operations/damage/give-up";
 import { type ScrubProgress, scrubNow } from "@blumfeld/operations/damage/scrub-now";
-import { damageFindings } from "@blumfeld/operations/doctor/damage";
+import { briefly } from "@blumfeld/operations/diagnosis/sampling";
+import { damageFindings, unaskedControllers } from "@blumfeld/operations/doctor/damage";
 import { type ConnectionFlags, withAdmin, withConnection } from "@blumfeld/terminal/connection/connection";
 import { isConfirmed, type PlanFlags, withYes } from "@blumfeld/terminal/connection/flags";
 import { CliFailure } from "@blumfeld/terminal/failure";
@@ -77,8 +79,18 @@ async function scrub(io: CliIo, admin: Admin, topics: readonly string[], flags: 
   const survey = topics.length === 0 ? whole : onlyOf(whole, topics);
   const nowMs = systemClock.wallMs();
   const findings = await damageFindings(admin, survey, nowMs);
+  if (topics.length === 0 && survey.brokers.length > 0) findings.push(...(await controllerFindings(admin, survey)));
   report(io, flags, { ...survey, findings }, () => surveyText(survey, findings, { isChecked, nowMs }));
   if (survey.unchecked.length > 0 || rangesOf(survey).some(isUnreadable)) process.exitCode = exitCode.failed;
+}
+
+async function controllerFindings(admin: Admin, { brokers, unchecked }: DamageSurvey): Promise<Finding[]> {
+  const brokerIds = [...brokers, ...unchecked].map(({ brokerId }) => brokerId);
+  try {
+    return unaskedControllers(await admin.describeQuorum(briefly), brokerIds);
+  } catch (error) {
+    return [warning("damage", `the controllers could not be listed: ${errorMessage(error)}`, "run `blum doctor`")];
+  }
 }
 
 function check(admin: Admin, topics: readonly string[], show: ShowProgress): Promise<DamageSurvey> {

@@ -69,7 +69,7 @@ function findingsOf({ kind, name, notices }: Holder): Finding[] {
 
 /** One address for each group of workers or servers. Any of its members answers for all. */
 export async function servicesIn(admin: Admin): Promise<NoticeService[]> {
-  const groups = (await admin.listGroups()).filter(({ protocolType }) =>
+  const groups = (await admin.listGroups(briefly)).filter(({ protocolType }) =>
     /^(connect|blumfeld-ksql)$/.test(protocolType),
   );
   if (groups.length === 0) return [];

@@ -9,7 +9,7 @@ import { checkBucket } from "./bucket.ts";
 import { checkCompaction } from "./compaction.ts";
 import { checkCoordinators } from "./coordinators.ts";
 import { checkCopies } from "./copies.ts";
-import { checkDamage } from "./damage.ts";
+import { checkDamage, unaskedControllers } from "./damage.ts";
 import { checkDeadLetters } from "./dead-letters.ts";
 import { checkDemoted } from "./demoted.ts";
 import { checkDiskSpace } from "./disk-space.ts";
@@ -39,6 +39,7 @@ export async function checkCluster(
   const partitions = guarded("replicas", () => lookAtPartitions(admin, cluster.nodes));
   const quorum = guarded("quorum", () => askQuorum(admin));
   const logDirs = askLogDirStates(admin, cluster);
+  const brokerIds = cluster.nodes.map(({ nodeId }) => nodeId);
   const lists = await Promise.all([
     guarded("listeners", () => checkListeners(admin, cluster, bootstrap)),
     quorum.then((answer) =>
@@ -48,6 +49,7 @@ export async function checkCluster(
     ),
     guarded("disks", () => checkDisks(admin)),
     guarded("damage", () => checkDamage(admin, systemClock.wallMs())),
+    quorum.then((answer) => (Array.isArray(answer) ? [] : unaskedControllers(answer.quorum, brokerIds))),
     checkDemoted(
       admin,
       cluster.nodes.filter(({ isFenced }) => !isFenced).map(({ nodeId }) => nodeId),

@@ -1,7 +1,7 @@
 // Tests what the doctor says about damage, and about the scrubber.
 import { expect, test } from "vitest";
 import { damageAdmin, denial, range } from "../damage/test-support/damage-admin.ts";
-import { checkDamage } from "./damage.ts";
+import { checkDamage, unaskedControllers } from "./damage.ts";
 
 const dayMs = 86_400_000;
 const nowMs = 100 * dayMs;
@@ -66,4 +66,10 @@ test.each([
   [0, { "blumfeld.log.scrub.bytes.per.second": "0" }, /^warning: broker 1 does not look for damage/],
 ])("a pass that is %i days old, with %j", async (days, settings, expected) => {
   expect(await lines([[{ lastPassMs: nowMs - days * dayMs }]], settings)).toEqual([expect.stringMatching(expected)]);
+});
+
+test("controllers that are no brokers are named as not checked", () => {
+  const voters = [1, 2, 3].map((replicaId) => ({ replicaId })) as never;
+  expect(unaskedControllers({ voters }, [1, 4])[0]!.text).toMatch(/^not checked: controller 2, 3;/);
+  expect(unaskedControllers({ voters }, [1, 2, 3])).toEqual([]);
 });

@@ -1,4 +1,5 @@
 // Reports damaged replicas and metadata, recent repairs, stray folders, failed moves, and a scrubber that is off or overdue.
+import type { QuorumDescription } from "@blumfeld/client";
 import { counted, groupBy, someOf, sum } from "@blumfeld/core/base";
 import { type Finding, ok, problem, warning } from "@blumfeld/core/base/findings";
 import { clusterMetadataTopic } from "@blumfeld/core/model";
@@ -22,7 +23,7 @@ const check = "damage";
 const rangesShownMax = 10;
 const rateSetting = "blumfeld.log.scrub.bytes.per.second";
 const intervalSetting = "blumfeld.log.scrub.interval.ms";
-/** At the default rate, a pass over 10 TB takes this long. The alert BlumfeldScrubOverdue has the same bound. */
+/** At the default rate, a pass over 7.5 TB takes this long. The alert BlumfeldScrubOverdue has the same bound. */
 const overdueMsMin = 14 * 86_400_000;
 const listStep = "`blum cluster scrub --status` lists the offsets";
 
@@ -44,6 +45,21 @@ export async function checkDamage(admin: DamageAdmin, nowMs: number): Promise<Fi
   if (findings.length > 0 || survey.brokers.length === 0) return findings;
   const others = survey.unchecked.length === 0 ? "" : `; ${survey.unchecked.length} more cannot tell`;
   return [ok(check, `no damage is known on ${counted(survey.brokers.length, "broker")}${others}`)];
+}
+
+/** Only brokers can be asked about damage. That is normal, so it is no warning. */
+export function unaskedControllers(
+  { voters }: Pick<QuorumDescription, "voters">,
+  brokerIds: readonly number[],
+): Finding[] {
+  const ids = voters.map(({ replicaId }) => replicaId).filter((id) => !brokerIds.includes(id));
+  if (ids.length === 0) return [];
+  return [
+    ok(
+      check,
+      `not checked: controller ${ids.join(", ")}; a node that is only a controller reports damage in its own log`,
+    ),
+  ];
 }
 
 /** What needs attention on the brokers that have responded. */

@@ -2,6 +2,7 @@
 import type { Admin, ListedGroup } from "@blumfeld/client";
 import { mebibyte, someOf } from "@blumfeld/core/base";
 import { type Finding, ok, warning } from "@blumfeld/core/base/findings";
+import { consumerOffsetsTopic } from "@blumfeld/core/model";
 import { diagnoseGroups, isShareGroup } from "../diagnosis/group-diagnosis.ts";
 import {
   type GroupSample,
@@ -125,6 +126,15 @@ export async function checkGroups(admin: Admin, options: SampleOptions): Promise
   const diagnoses = suspects.length === 0 ? [] : await diagnoseGroups(admin, suspects, options);
   const findings = diagnoses.flatMap((one) => one.findings).filter(({ level }) => level !== "ok");
   if (more.length > 0) findings.push(warning(check, `also behind: ${someOf(more)}`, "`blum group why GROUP` says why"));
+  // No broker lists the groups of a partition without a leader.
+  const [offsets] = await admin.describeTopics([consumerOffsetsTopic], briefly);
+  const leaderless = offsets!.partitions.filter(({ leader }) => leader < 0);
+  if (leaderless.length > 0) {
+    const names = someOf(leaderless.map(({ partition }) => `${consumerOffsetsTopic}-${partition}`));
+    findings.push(
+      warning(check, `the groups in ${names} have no coordinator, and were not checked`, "start the missing brokers"),
+    );
+  }
   if (left > 0) return [...findings, ok(check, `${all.length - left} groups were checked; ${left} were not`)];
   return findings.length > 0 ? findings : [ok(check, "no group is behind")];
 }
