@@ -19,6 +19,9 @@ export function transactionConfigFrom(parts: Pick<BrokerParts, "cluster" | "meta
     get idExpirationIntervalMs() {
       return settings.get("transaction.remove.expired.transaction.cleanup.interval.ms");
     },
+    get producerIdMin() {
+      return settings.get("blumfeld.transaction.producer.id.min");
+    },
     get transactionVersion() {
       return parts.metadata.image.features.level(transactionVersionFeature);
     },

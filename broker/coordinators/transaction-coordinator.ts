@@ -193,6 +193,7 @@ export class TransactionCoordinator {
     if (shard === null) return;
     this.sender.send(transaction, partition.leaderEpoch, {
       isWanted: () => shard.currentState === "active",
+      isRetired: shard.shard.isRetired(transaction),
       complete: (done) =>
         shard.write(
           "WriteTxnMarkers",

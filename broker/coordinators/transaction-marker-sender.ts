@@ -15,6 +15,8 @@ const markerRetryMs = 100;
 export interface DecidingShard {
   /** Whether this broker still coordinates the transaction. False once its partition of `__transaction_state` has moved to another broker or was closed. */
   isWanted(): boolean;
+  /** Whether the producer is from before a recovery, so that a partition may know more than the coordinator. */
+  readonly isRetired?: boolean;
   complete(done: (errorCode: number) => void): void;
 }
 
@@ -61,6 +63,8 @@ export class MarkerSender {
     // The partition was deleted: it needs no marker.
     if (this.parts.metadata.image.topics.partition(topic, index) === undefined) return onWritten();
     const done = (errorCode: number): void => {
+      // A later epoch shows that the transaction has already ended in this partition.
+      if (errorCode === ErrorCode.INVALID_PRODUCER_EPOCH && shard.isRetired) return onWritten();
       switch (errorCode) {
         case ErrorCode.NONE:
           return onWritten();

@@ -446,7 +446,8 @@ export class MetadataNode implements MetadataSource, ClusterAccess {
   }
 
   nextProducerId(): bigint | Promise<bigint> {
-    return this.producerIds.next(this.settings.get("blumfeld.producer.id.min"));
+    const fencedEnd = this.settings.get("blumfeld.transaction.producer.id.min");
+    return this.producerIds.next(Math.max(fencedEnd, this.settings.get("blumfeld.producer.id.min")));
   }
 
   private async allocateProducerIds(): Promise<{ first: bigint; count: number }> {

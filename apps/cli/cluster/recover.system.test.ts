@@ -56,6 +56,7 @@ async function clusterOf(quorum: "static" | "dynamic", roles = [both, both, both
         "min.insync.replicas=2",
         "default.replication.factor=2",
         "offsets.topic.num.partitions=1",
+        "transaction.state.log.num.partitions=1",
         "broker.heartbeat.interval.ms=300",
         // Nodes start at the same time here, so empty ones could otherwise found a cluster before they hear of the survivor.
         "blumfeld.quorum.empty.voter.wait.ms=-1",
@@ -153,6 +154,28 @@ test.each(["static", "dynamic"] as const)("a %s quorum continues from one outdat
   await lab.write("orders", "c");
   await lab.has("orders", ["a", "b", "c"]);
   await lab.has("elsewhere", ["new"]);
+});
+
+test("a producer whose epoch was lost does not share it with its successor", slow, async () => {
+  const lab = await clusterOf("static");
+  await lab.create("orders", "2:3:1");
+  const started = async () => {
+    const producer = new Producer({ bootstrapServers: [1, 2].map(lab.address).join(), transactionalId: "billing" });
+    onTestFinished(() => producer.close());
+    await producer.initTransactions();
+    return (value: string) => producer.transaction(() => producer.send({ topic: "orders", value }));
+  };
+  await started();
+  await lab.stop(1);
+  const writeAsOld = await started();
+  await lab.stop(2, 3);
+  lab.configure(1, [1]);
+  await lab.recover(1, "--without", "2,3", "--yes");
+  await lab.start(1);
+  const write = await started();
+  await expect(writeAsOld("old")).rejects.toThrow(/fenced|epoch/i);
+  await write("new");
+  await lab.has("orders", ["new"]);
 });
 
 test("a survivor continues alone, and the doctor does not say that writes are refused", slow, async () => {

@@ -9,7 +9,7 @@ import {
   partitionFile,
 } from "@blumfeld/core/log";
 import { decodeProducerSnapshotEntries, type ScannedBatch, scanSegment } from "@blumfeld/core/log/inspect";
-import { clusterMetadataTopic } from "@blumfeld/core/model";
+import { clusterMetadataTopic, originalProducerId } from "@blumfeld/core/model";
 
 export interface FoundFolder {
   readonly directory: string;
@@ -74,7 +74,11 @@ function describeLog(disk: Disk, folder: string) {
     sizeBytes: sum(segments, (name) => disk.status(`${folder}/${name}`)!.sizeBytes),
     endOffset: Math.max((batches.at(-1)?.lastOffset ?? -1) + 1, fileNameOffset(segments.at(-1) ?? "") ?? 0),
     lastEpoch: batches.at(-1)?.leaderEpoch ?? -1,
-    producerIdMax: [...producers, ...batches].reduce((max, { producerId }) => Math.max(max, producerId), -1),
+    // A standby stores the ids of copied batches in a range from which no producer may get one.
+    producerIdMax: [...producers, ...batches].reduce(
+      (max, { producerId }) => Math.max(max, originalProducerId(producerId)),
+      -1,
+    ),
   };
 }
 

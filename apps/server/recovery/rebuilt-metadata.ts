@@ -16,6 +16,8 @@ import { leaps } from "./leaps.ts";
 import type { FoundFolder } from "./partition-folders.ts";
 import type { PartitionOutcome } from "./recovery-report.ts";
 
+const brokerResourceType = 4;
+
 export interface Remains {
   readonly image: MetadataImage;
   readonly nodeId: number;
@@ -116,4 +118,7 @@ export function* rebuiltRecords(
     yield partitionRecord(topic, index, fields, image.features.metadataVersion);
   const value = { brokerId: -1, brokerEpoch: -1n, nextProducerId: BigInt(nextProducerId) };
   yield { type: "ProducerIdsRecord", version: 0, value };
+  // The lost nodes may have given out later epochs of any transactional id, so all of its producers are fenced.
+  const fence = { name: "blumfeld.transaction.producer.id.min", value: String(nextProducerId) };
+  yield { type: "ConfigRecord", version: 0, value: { resourceType: brokerResourceType, resourceName: "", ...fence } };
 }

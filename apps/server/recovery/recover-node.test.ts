@@ -2,7 +2,7 @@
 import { seededRandom, type Uuid } from "@blumfeld/core/base";
 import { bootstrapRecords, formatStorage } from "@blumfeld/core/controller";
 import { encodePartitionMetadata, offsetFileName } from "@blumfeld/core/log";
-import { crc32c, RecordBatchBuilder } from "@blumfeld/core/model";
+import { copiedProducerIdMin, crc32c, RecordBatchBuilder } from "@blumfeld/core/model";
 import { encodeMetadataRecord, type MetadataRecordInit } from "@blumfeld/core/protocol";
 import { newLineage } from "@blumfeld/core/quorum";
 import { silentLogger } from "@blumfeld/host/logging";
@@ -35,10 +35,10 @@ const broker = settingsWith({
   "controller.quorum.voters": "2@127.0.0.1:12",
 });
 
-function batchOf(value: Buffer, baseOffset: number, leaderEpoch: number): Buffer {
+function batchOf(value: Buffer, baseOffset: number, leaderEpoch: number, producerId = -1): Buffer {
   const builder = new RecordBatchBuilder();
   builder.append(1000, null, value);
-  return Buffer.from(builder.build({ baseOffset, leaderEpoch }));
+  return Buffer.from(builder.build({ baseOffset, leaderEpoch, producerId }));
 }
 
 const partition = (partitionId: number, replicas: number[], isr: number[]): MetadataRecordInit => ({
@@ -121,9 +121,11 @@ test("the plan names the losses and the next steps, and writes nothing", () => {
     quorum: "static",
     metadata: { endOffset: records.length, epoch: 4 },
   });
-  expect(report.losses.join("\n")).toMatch(/^Whatever .*T00:00:01.*\nAll records of 1 .*\nThe last records of 1 .*$/);
+  expect(report.losses.join("\n")).toMatch(
+    /^Whatever .*T00:00:01.*\nAll records of 1 .*\nThe last records of 1 .*\nAny damaged .*not checked.*fsck` on \/data .*$/,
+  );
   expect(report.nextSteps.join("\n")).toMatch(
-    /^Stop nodes 2, 3.*\nStart node 1\. The.*\nOn nodes 2, 3.*-id ID`.*\nIf one.*\nRestart.*\nWait.*$/,
+    /^Stop nodes 2, 3.*\nStart node 1\. The.*\nOn nodes 2, 3.*-id ID`.*\nIf one.*\nRestart.*\nRestart.*fenced.*\nWait.*$/,
   );
 });
 
@@ -283,4 +285,15 @@ test("the plan names committed metadata that is missing behind the last batch", 
   const mark = Buffer.from(JSON.stringify({ lineage }));
   disk.writeFileAtomic(`${live}/quorum-committed`, Buffer.from(`${mark}\n${crc32c(mark)}\n`));
   expect(losses()).toMatch(new RegExp(`earlier values.*from offset ${records.length} to 99 `));
+});
+
+test.each([5000, copiedProducerIdMin + 5000])("producers are fenced up to a leap above the id %i of a log", (id) => {
+  const { disk, recover } = nodeWith();
+  disk.writeFileAtomic(`/data/orders-0/${segment}`, batchOf(Buffer.from("a"), 41, 7, id));
+  recover();
+  const { configs, nextProducerId } = new StoredMetadata(disk, live).image;
+  expect([nextProducerId, configs.broker("").get("blumfeld.transaction.producer.id.min")]).toEqual([
+    10_005_000,
+    "10005000",
+  ]);
 });

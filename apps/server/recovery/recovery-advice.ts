@@ -37,7 +37,7 @@ export function partitionReports({ adoptions, image, rebuilt }: RecoveryPlan): P
 }
 
 export function lossesOf(
-  { adoptions, mode, nodeId, stored, suspended }: RecoveryPlan,
+  { adoptions, mode, nodeId, settings, stored, suspended }: RecoveryPlan,
   rows: readonly PartitionReport[],
 ): string[] {
   const unset = adoptions.filter(({ areConfigsKnown, outcome }) => outcome !== "left" && !areConfigsKnown);
@@ -59,6 +59,8 @@ export function lossesOf(
       `The settings of ${unset.map(({ name }) => name).join(", ")}, and any partitions above those listed. Retention is off until you set it.`,
     suspended.length > 0 &&
       `Settings return to their earlier values. A retention may have been raised, so it is off in the topics from this disk until you set it again. The last known values are: ${suspended.join(", ")}. A topic that was compacted then is compacted again.`,
+    rows.some(({ folder, outcome }) => folder !== null && outcome !== "left") &&
+      `Any damaged records of which this disk has the only copy. This command has not checked the records: run \`blum fsck\` on ${settings.shape.logDirectories.join(" and ")} before you discard another disk.`,
     ...stored.problems.map((problem) => `Damaged metadata: ${problem}.`),
   ]);
 }
@@ -76,6 +78,8 @@ export function nextStepsOf(plan: RecoveryPlan, rows: readonly PartitionReport[]
     countOf(rows, "vacant") > 0 &&
       "If a partition of an adopted topic has no leader, adopt its folder on the broker that has it, or start it empty: `blum cluster elect TOPIC --unclean`",
     (mode === "rebuild" || isAdopting) && "Restart the producers and consumers of these topics.",
+    mode === "rebuild" &&
+      "Restart the services and applications that use transactions, because their producers are fenced.",
     "Wait until `blum cluster nodes` shows nothing behind. Then run `blum cluster elect` and `blum doctor`.",
   ]);
 }

@@ -15,7 +15,11 @@ export function allocateProducerIds(
 ): Decision<AllocateProducerIdsResponseInit> {
   const refused = staleBrokerRefusal(context, brokerId, brokerEpoch);
   if (refused !== null) return decisionOf({ throttleTimeMs: 0, ...none, errorCode: refused.errorCode });
-  const first = Math.max(context.image.nextProducerId, context.settings.get("blumfeld.producer.id.min"));
+  const first = Math.max(
+    context.image.nextProducerId,
+    context.settings.get("blumfeld.producer.id.min"),
+    context.settings.get("blumfeld.transaction.producer.id.min"),
+  );
   const next = first + producerIdBlockCount;
   if (!Number.isSafeInteger(next))
     return decisionOf({ throttleTimeMs: 0, ...none, errorCode: ErrorCode.UNKNOWN_SERVER_ERROR });

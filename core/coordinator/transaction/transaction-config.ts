@@ -10,6 +10,8 @@ export interface TransactionConfig {
   /** transactional.id.expiration.ms: a transactional id is removed if it was not used for this long. */
   readonly idExpirationMs: number;
   readonly idExpirationIntervalMs: number;
+  /** blumfeld.transaction.producer.id.min: producers with a lower id are fenced. */
+  readonly producerIdMin?: number;
   /** The finalized level of transaction.version. It determines the format of records, and whether an abort by the coordinator raises the epoch. */
   readonly transactionVersion: number;
 }

@@ -115,6 +115,11 @@ export class TransactionShard implements Shard<TransactionEntry, TransactionTime
     return this.byId.values();
   }
 
+  /** Whether the id is from before a recovery, which may have lost its later epochs. No epoch of it is safe then. */
+  isRetired({ producerId }: ProducerIdAndEpoch): boolean {
+    return producerId >= 0n && producerId < (this.ports.config.producerIdMin ?? 0);
+  }
+
   // --- requests --------------------------------------------------------------------------------
 
   initProducer(ask: InitProducerInput, nowMs: number): TransactionDecision<ProducerAnswer> {
@@ -125,6 +130,7 @@ export class TransactionShard implements Shard<TransactionEntry, TransactionTime
     if (ask.keepsPrepared && !config.isTwoPhaseCommitEnabled) return refused(ErrorCode.UNSUPPORTED_VERSION);
     if (!ask.isTwoPhaseCommit && (ask.timeoutMs <= 0 || ask.timeoutMs > config.timeoutMsMax))
       return refused(ErrorCode.INVALID_TRANSACTION_TIMEOUT);
+    if (ask.expected !== null && this.isRetired(ask.expected)) return refused(ErrorCode.PRODUCER_FENCED);
     const timeoutMs = ask.isTwoPhaseCommit ? timeoutMsNone : ask.timeoutMs;
     const known = this.byId.get(ask.transactionalId);
     if (known === undefined && ask.freshProducerId === null) return needsProducerId;
@@ -133,7 +139,7 @@ export class TransactionShard implements Shard<TransactionEntry, TransactionTime
     if (ask.expected !== null && !isOwnProducer(before, ask.expected)) return refused(ErrorCode.PRODUCER_FENCED);
     switch (before.state) {
       case "Ongoing":
-        if (ask.keepsPrepared) return keptBy(before, ask, nowMs);
+        if (ask.keepsPrepared) return keptBy(before, ask, this.isRetired(ownerOf(before)), nowMs);
         rareBranch("schedules", "a new producer aborts the open transaction of its predecessor");
         // Aborts the open transaction and raises the epoch to fence the old producer. The new producer does not get this epoch: its client is told to try
         // again, and then gets the next one.
@@ -166,7 +172,8 @@ export class TransactionShard implements Shard<TransactionEntry, TransactionTime
     // No producer gets the highest epoch. It is only used to fence a producer with the second highest epoch, when the coordinator aborts its transaction. That
     // producer then continues with a new producer id.
     const isFencingEpoch = before.producerEpoch === producerEpochMax;
-    if (isCurrent ? isEpochExhausted(before.producerEpoch) : isLast && isFencingEpoch) {
+    const isExhausted = isCurrent ? isEpochExhausted(before.producerEpoch) : isLast && isFencingEpoch;
+    if (isExhausted || this.isRetired(before)) {
       if (freshProducerId === null) return needsProducerId;
       const lastProducerEpoch = expected === null ? noProducerEpoch : before.producerEpoch;
       return decided({ ...idle, producerId: freshProducerId, producerEpoch: 0, lastProducerEpoch });
@@ -183,6 +190,7 @@ export class TransactionShard implements Shard<TransactionEntry, TransactionTime
 
   /** Handles AddPartitionsToTxn and AddOffsetsToTxn: adds partitions to the transaction. The answer is an error code. */
   addPartitions(ask: AddPartitionsInput, nowMs: number): TransactionDecision<number> {
+    if (this.isRetired(ask)) return { records: [], answer: ErrorCode.PRODUCER_FENCED };
     const before = this.byId.get(ask.transactionalId);
     if (before !== undefined && isDecided(before)) return { records: [], answer: ErrorCode.CONCURRENT_TRANSACTIONS };
     const problem = ownerProblem(before, ask);
@@ -205,6 +213,7 @@ export class TransactionShard implements Shard<TransactionEntry, TransactionTime
    * Checks whether writes belong to the ongoing transaction. Returns an error code, or a function that tells whether a partition is part of the transaction.
    */
   verify(ask: TransactionInput): number | ((topic: string, partition: number) => boolean) {
+    if (this.isRetired(ask)) return ErrorCode.PRODUCER_FENCED;
     const known = this.byId.get(ask.transactionalId);
     const problem = ownerProblem(known, ask);
     if (problem !== ErrorCode.NONE || known === undefined) return problem;
@@ -215,6 +224,7 @@ export class TransactionShard implements Shard<TransactionEntry, TransactionTime
   /** Handles EndTxn from a client. The answer has the producer id and epoch for the client's next transaction. */
   endTransaction(ask: EndTransactionInput, nowMs: number): TransactionDecision<ProducerAnswer> {
     if (ask.transactionalId === "") return refused(ErrorCode.INVALID_REQUEST);
+    if (this.isRetired(ask)) return refused(ErrorCode.PRODUCER_FENCED);
     const before = this.byId.get(ask.transactionalId);
     if (before === undefined) return refused(ErrorCode.INVALID_PRODUCER_ID_MAPPING);
     const transition = endTransition(before, ask, nowMs);
@@ -411,9 +421,14 @@ function emptyTransaction(transactionalId: string, producerId: bigint): Transact
 }
 
 /** Keeps the prepared transaction (KIP-939). The new producer fences the previous one and will commit or abort the transaction. */
-function keptBy(before: Transaction, ask: InitProducerInput, nowMs: number): TransactionDecision<ProducerAnswer> {
+function keptBy(
+  before: Transaction,
+  ask: InitProducerInput,
+  isRetired: boolean,
+  nowMs: number,
+): TransactionDecision<ProducerAnswer> {
   const owner = ownerOf(before);
-  const isExhausted = isEpochExhausted(owner.producerEpoch);
+  const isExhausted = isRetired || isEpochExhausted(owner.producerEpoch);
   if (isExhausted && ask.freshProducerId === null) return needsProducerId;
   const next: ProducerIdAndEpoch = isExhausted
     ? { producerId: ask.freshProducerId!, producerEpoch: 0 }

@@ -248,6 +248,7 @@ const logNames: readonly string[] = [
   "blumfeld.log.scrub.interval.ms",
   "blumfeld.log.set.aside.bytes",
   "blumfeld.producer.id.min",
+  "blumfeld.transaction.producer.id.min",
   "blumfeld.role",
   "blumfeld.services",
   "blumfeld.unclean.recovery.wait.ms",

@@ -182,6 +182,7 @@ export const nodeDefinitions = define({
   "blumfeld.replication.bucket.window.bytes": blumfeldOnly(int(8388608, low, between(1, 16777216))),
   "blumfeld.replication.bucket.window.ms": blumfeldOnly(int(250, medium, between(1, 10000))),
   "blumfeld.replication.via": blumfeldOnly(string("direct", medium, oneOf("direct", "bucket"))),
+  "blumfeld.transaction.producer.id.min": blumfeldOnly(long(0, low, between(0, 2 ** 51))),
   "blumfeld.unclean.recovery.wait.ms": blumfeldOnly(int(300000, medium, atLeast(-1))),
   // Settings for the connection to the Schema Registry that the broker asks when it validates records. The names are those of Confluent Server.
   "confluent.basic.auth.credentials.source": blumfeldOnly(string("USER_INFO", medium)),

@@ -48,6 +48,7 @@ const clusterWide: ReadonlySet<string> = new Set([
   "background.threads",
   "blumfeld.audit.enable",
   "blumfeld.producer.id.min",
+  "blumfeld.transaction.producer.id.min",
   "blumfeld.role",
   "compression.gzip.level",
   "compression.lz4.level",
