@@ -1,10 +1,10 @@
 // Recovers from a disk that the test writes: node 1 of three, with the topic `orders`.
 import { seededRandom, type Uuid } from "@blumfeld/core/base";
-import { bootstrapRecords, formatStorage } from "@blumfeld/core/controller";
+import { bootstrapRecords, formatStorage, imageRecords } from "@blumfeld/core/controller";
 import { encodePartitionMetadata, offsetFileName } from "@blumfeld/core/log";
 import { copiedProducerIdMin, crc32c, RecordBatchBuilder } from "@blumfeld/core/model";
 import { encodeMetadataRecord, type MetadataRecordInit } from "@blumfeld/core/protocol";
-import { newLineage } from "@blumfeld/core/quorum";
+import { newLineage, snapshotFileName } from "@blumfeld/core/quorum";
 import { silentLogger } from "@blumfeld/host/logging";
 import { FaultyDisk } from "@blumfeld/host/simulated";
 import { expect, test } from "vitest";
@@ -104,6 +104,10 @@ function nodeWith(folders: Readonly<Record<string, Uuid>> = { "orders-0": topicI
   return {
     disk,
     recover,
+    append(...more: MetadataRecordInit[]) {
+      const batches = more.map((record, at) => batchOf(encodeMetadataRecord(record), records.length + at, 4));
+      disk.writeFileAtomic(`${live}/${offsetFileName(records.length, ".log")}`, Buffer.concat(batches));
+    },
     start: () => openNodeStorage(settings, ports),
     outcomes: (options: Partial<RecoveryOptions> = {}) =>
       recover(options).partitions.map((row) => `${row.topic}-${row.partition} ${row.outcome}`),
@@ -296,4 +300,91 @@ test.each([5000, copiedProducerIdMin + 5000])("producers are fenced up to a leap
     10_005_000,
     "10005000",
   ]);
+});
+
+const registration = (brokerId: number): MetadataRecordInit => ({
+  type: "RegisterBrokerRecord",
+  version: 1,
+  value: {
+    brokerId,
+    incarnationId: uuidOf(brokerId),
+    brokerEpoch: 1n,
+    endPoints: [],
+    features: [],
+    rack: null,
+    fenced: false,
+    inControlledShutdown: true,
+  },
+});
+
+test("a controller's recovery fences the brokers that remain, and takes them for survivors", () => {
+  const { append, disk, recover } = nodeWith({});
+  append(registration(2), registration(3));
+  const controller = settingsWith({
+    "process.roles": "controller",
+    listeners: "CONTROLLER://127.0.0.1:11",
+    "controller.quorum.voters": "1@127.0.0.1:11",
+  });
+  const steps = recover({ without: [3] }, controller).nextSteps.join("\n");
+  expect(steps).toContain("On node 2, run");
+  expect(steps).not.toMatch(/format empty|If one of those/);
+  const kept = [...imageRecords(new StoredMetadata(disk, live).image)].filter(
+    ({ type }) => type === "RegisterBrokerRecord",
+  );
+  expect(kept).toMatchObject([{ value: { brokerId: 2, fenced: true, inControlledShutdown: false } }]);
+});
+
+test.each([
+  ["orders-0", "orders-0 leads"],
+  [stray("orders-0"), "orders-0 lost"],
+])("without its topic's id, the folder %s is known by its name only if it is in use", (folder, outcome) => {
+  const { disk, outcomes } = nodeWith({ [folder]: topicId });
+  disk.removeFile(`/data/${folder}/partition.metadata`);
+  disk.writeFileAtomic("/data/orders-1", Buffer.from("no folder"));
+  expect(outcomes()[0]).toBe(outcome);
+});
+
+test("a log ends in its last segment", () => {
+  const { disk, recover } = nodeWith();
+  disk.writeFileAtomic(`/data/orders-0/${offsetFileName(42, ".log")}`, batchOf(Buffer.from("b"), 42, 8));
+  expect(recover().partitions[0]!.folder!.endOffset).toBe(43);
+});
+
+test("a broker that joins keeps its directory's id, and offers its topics with their settings and later epochs", () => {
+  const { disk, pending, recover } = nodeWith({ "orders-0": topicId, [stray("deleted-0")]: uuidOf(8) });
+  disk.writeFileAtomic(`/data/orders-0/${segment}`, batchOf(Buffer.from("a"), 41, 1));
+  const properties = `${disk.readFile("/data/meta.properties")}`;
+  expect(recover({ mode: "join" }, broker).losses.join()).not.toContain("The settings of");
+  expect(pending().topics[0]!.leaderEpoch).toBe(10_005);
+  expect(`${disk.readFile("/data/meta.properties")}`).toBe(properties);
+});
+
+test("a directory of another cluster is refused, also as the new controller's", () => {
+  const { disk, recover } = nodeWith();
+  disk.makeDirectory("/new");
+  disk.writeFileAtomic("/new/meta.properties", Buffer.from("version=1\nnode.id=2\ncluster.id=OTHER\n"));
+  const controller = settingsWith({ "node.id": 2, "log.dirs": "/new", "controller.quorum.voters": "" });
+  expect(() => recover({ controller }, broker)).toThrow("of cluster OTHER");
+  expect(() => recover({}, settingsWith({ "log.dirs": "/data,/new" }))).toThrow("of cluster OTHER");
+});
+
+test("a refusal of --without names the voters that remain", () => {
+  const nextStep = expect.stringContaining("voters=1@127.0.0.1:11,3@127.0.0.1:13 ");
+  expect(() => nodeWith().recover({ without: [2] })).toThrow(expect.objectContaining({ nextStep }));
+});
+
+test("an older snapshot replaces a damaged one, and the internal topics keep their retention", () => {
+  const { append, disk, recover } = nodeWith();
+  append(
+    { type: "TopicRecord", version: 0, value: { name: "__consumer_offsets", topicId: uuidOf(5) } },
+    { type: "TopicRecord", version: 0, value: { name: "plain", topicId: uuidOf(6) } },
+    {
+      type: "ConfigRecord",
+      version: 0,
+      value: { resourceType: 2, resourceName: "plain", name: "segment.ms", value: "9" },
+    },
+  );
+  recover();
+  disk.writeFileAtomic(`${live}/${snapshotFileName({ endOffset: 200_000_000, epoch: 105 })}`, Buffer.alloc(100, 1));
+  expect(recover().losses.join()).toContain("are: orders (retention.ms=7), plain (the defaults).");
 });

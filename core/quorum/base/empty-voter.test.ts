@@ -5,11 +5,11 @@ const empty = { epoch: 0, endOffset: 0 };
 const stale = { epoch: 1, endOffset: 90 };
 const complete = { epoch: 2, endOffset: 50 };
 
-function emptyVoter(waitMs = 1_000) {
+function emptyVoter(waitMs = 1_000, knowsVoters = true) {
   const time = { nowMs: 5_000 };
   const warnings: object[] = [];
   const voter = new EmptyVoter({
-    otherVoterIds: [1, 2],
+    otherVoterIds: knowsVoters ? [1, 2] : null,
     waitMs,
     clock: { monotonicMs: () => time.nowMs },
     logger: { warn: (fields) => void warnings.push(fields) },
@@ -66,4 +66,10 @@ test("a wait of -1 has no end, and one of 0 is Kafka's rule", () => {
 test("with a wait of -1, even a new cluster needs all voters", () => {
   const { asks } = emptyVoter(-1);
   expect([asks(1, empty), asks(2, empty)]).toEqual([false, true]);
+});
+
+test.each([-1, 0, 1])("without a list of voters, only a wait of 0 allows a vote (%i)", (waitMs) => {
+  const { asks, warnings } = emptyVoter(waitMs, false);
+  expect([asks(1, stale), asks(2, stale)]).toEqual([waitMs === 0, waitMs === 0]);
+  expect(warnings).toHaveLength(waitMs === 0 ? 2 : 1);
 });

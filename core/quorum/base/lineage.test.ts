@@ -46,10 +46,22 @@ test("the encoding keeps the first epoch, the last committed ones and all uncomm
 test.each([
   [900, 200, false],
   [900, 201, true],
+  [900, 1, false],
   [900, 0, true],
   [0, 0, false],
 ])("epochs from the times %i and %i are compared with a snapshot from 200", (firstMs, secondMs, isOther) => {
   const beginning = lineage([1, 0, 10, 11, firstMs], [3, 10, 20, 33, secondMs]);
   const reason = beginning.contradiction(lineage([9, 20, 21, -1, 200]));
   expect(reason).toEqual(isOther ? expect.stringContaining("clock was ahead") : null);
+});
+
+test("a snapshot replaces the uncommitted epochs, and adds its own in their order", () => {
+  const known = lineage([3, 10, 20, 33], [4, 20, 25, 44]);
+  expect(known.committed.committedEnd).toBe(0);
+  known.commit(20);
+  const snapshot = lineage([1, 0, 10, 11], [5, 20, 30, 55]);
+  snapshot.commit(30);
+  known.onSnapshot(snapshot);
+  expect(known.spans.map(({ epoch }) => epoch)).toEqual([1, 3, 5]);
+  expect(known.committedLogEnd).toEqual({ endOffset: 30, epoch: 5 });
 });
