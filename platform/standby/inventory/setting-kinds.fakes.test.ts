@@ -20,10 +20,13 @@ test(
       ["share.auto.offset.reset", "default"],
       ["metrics", "client-metrics"],
       ["log.retention.bytes", "default"],
-      ...["log.retention.ms", "blumfeld.role", "log.dirs", "message.max.bytes"].map((name) => [
-        name,
-        "dynamic-default-broker",
-      ]),
+      ...[
+        "log.retention.ms",
+        "blumfeld.role",
+        "blumfeld.transaction.producer.id.min",
+        "log.dirs",
+        "message.max.bytes",
+      ].map((name) => [name, "dynamic-default-broker"]),
     ].map(([name, level]) => ({ name, source: level, value: name === "message.max.bytes" ? null : "1" }));
     source.faults.describe = refusal;
     await expect(itemsOf(clusterSettingsKind, source)).rejects.toThrow(refusal);

@@ -92,7 +92,8 @@ export const clientMetricsKind: ItemKind = {
 };
 
 /** These say what a cluster is doing at the moment. */
-const momentaryNames = /^blumfeld\.(role|producer\.id\.min)$|\.throttled\.rate$|^replica\.alter\.log\.dirs\./;
+const momentaryNames =
+  /^blumfeld\.(role|(transaction\.)?producer\.id\.min)$|\.throttled\.rate$|^replica\.alter\.log\.dirs\./;
 const machineNames = /^(listener|num|background|config|metric|remote)\.|^max\.connections\.per\.ip/;
 const deletingNames = /^log\.(retention\.|cleanup\.policy)/;
 
