@@ -52,7 +52,14 @@ export type {
 } from "./admin/damage.ts";
 export type { RemovedMember } from "./admin/group-members.ts";
 export type { OffsetsOfGroup } from "./admin/group-offsets.ts";
-export type { GroupDescription, GroupMember, GroupOffset, ListedGroup, NewGroupOffset } from "./admin/groups.ts";
+export type {
+  GroupDescription,
+  GroupMember,
+  GroupOffset,
+  ListedGroup,
+  ListGroupsOptions,
+  NewGroupOffset,
+} from "./admin/groups.ts";
 export type { NewVoter, Voter } from "./admin/nodes.ts";
 export type { AlteredQuota, ClientQuota, QuotaChange, QuotaEntity } from "./admin/quotas.ts";
 export type { DeletedRecords, FoundOffset, OffsetRequest, OffsetSpec, RecordDeletion } from "./admin/records.ts";

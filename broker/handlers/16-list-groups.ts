@@ -9,10 +9,11 @@ export function createListGroupsHandler(parts: GroupHandlerParts): Handler<typeo
   return (request, context) => {
     const { statesFilter, typesFilter } = request;
     let errorCode: number = ErrorCode.NONE;
+    let isPartial = false;
     const found: ListedGroup[] = [];
     for (const shard of parts.coordinators.groups.host.shards()) {
       // No other broker lists the groups of a partition that this one leads and cannot load.
-      if (shard.currentState === "failed") errorCode = ErrorCode.COORDINATOR_NOT_AVAILABLE;
+      if (shard.currentState === "failed") isPartial = true;
       shard.read(
         "ListGroups",
         (groups) => groups.administration.list(statesFilter, typesFilter),
@@ -28,6 +29,6 @@ export function createListGroupsHandler(parts: GroupHandlerParts): Handler<typeo
     const groups = maySeeAll
       ? found
       : found.filter(({ groupId }) => mayOnGroup({ authorizer }, context, AclOperation.Describe, groupId));
-    return { throttleTimeMs: 0, errorCode, groups };
+    return { throttleTimeMs: 0, errorCode: isPartial ? ErrorCode.COORDINATOR_NOT_AVAILABLE : errorCode, groups };
   };
 }

@@ -1,4 +1,4 @@
-// A broker gives no list of groups or transactions that lacks a partition which it cannot load.
+// A broker says that its list of groups or transactions lacks a partition which it cannot load.
 import { ErrorCode } from "@blumfeld/core/protocol";
 import { expect, test } from "vitest";
 import { createListGroupsHandler } from "./16-list-groups.ts";

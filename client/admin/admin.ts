@@ -321,10 +321,8 @@ export class Admin implements AsyncDisposable {
     return records.deleteRecords(this.#calls, deletions, options);
   }
 
-  /** Lists groups of every type. */
-  listGroups(
-    options: CallOptions & { readonly states?: readonly string[]; readonly types?: readonly string[] } = {},
-  ): Promise<groups.ListedGroup[]> {
+  /** Lists groups of every type. With `onPartial`, a coordinator that cannot load is reported there instead of awaited. */
+  listGroups(options: CallOptions & groups.ListGroupsOptions = {}): Promise<groups.ListedGroup[]> {
     return groups.listGroups(this.#calls, options);
   }
 

@@ -14,6 +14,14 @@ import type { TopicPartitionInput } from "../base/records.ts";
 import { type AdminCalls, type CallOptions, type ItemResult, itemError, throwCode } from "./calls.ts";
 import { operationBits } from "./topics.ts";
 
+/** Options of `listGroups`. */
+export interface ListGroupsOptions {
+  readonly states?: readonly string[];
+  readonly types?: readonly string[];
+  /** Called for each broker that cannot list all of its groups. The result then has the others. */
+  readonly onPartial?: (error: KafkaError) => void;
+}
+
 /** A group in the result of `listGroups`. */
 export interface ListedGroup {
   readonly groupId: string;
@@ -81,19 +89,19 @@ const offsetCommitVersionWithNames = 9;
 /** The types of members by their numbers in ConsumerGroupDescribe (KIP-1099). */
 const memberTypes = ["classic", "consumer"] as const;
 
-export async function listGroups(
-  calls: AdminCalls,
-  options: CallOptions & { readonly states?: readonly string[]; readonly types?: readonly string[] },
-): Promise<ListedGroup[]> {
+export async function listGroups(calls: AdminCalls, options: CallOptions & ListGroupsOptions): Promise<ListedGroup[]> {
   const body = {
     ...(options.states === undefined ? {} : { statesFilter: options.states }),
     ...(options.types === undefined ? {} : { typesFilter: options.types }),
   };
   const groups = new Map<string, ListedGroup>();
   for (const brokerId of await calls.brokerIds(options)) {
-    const answer = await calls.broker(brokerId, ApiKey.ListGroups, body, options, (all) =>
-      throwCode(all.errorCode, `groups of broker ${brokerId}`),
-    );
+    const answer = await calls.broker(brokerId, ApiKey.ListGroups, body, options, ({ errorCode }) => {
+      const subject = `groups of broker ${brokerId}`;
+      if (errorCode === ErrorCode.COORDINATOR_NOT_AVAILABLE && options.onPartial !== undefined)
+        options.onPartial(errorFromCode(errorCode, subject));
+      else throwCode(errorCode, subject);
+    });
     for (const { groupId, protocolType, groupState, groupType } of answer.groups) {
       groups.set(groupId, { groupId, protocolType, state: groupState, type: groupType });
     }

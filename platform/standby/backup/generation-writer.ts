@@ -7,6 +7,7 @@
 // it.
 import { mebibyte, OneAtATimeUntilFailure, rareBranch, sleep, sum } from "@blumfeld/core/base";
 import type { FileSource } from "@blumfeld/iceberg/format";
+import { unlistedGroups } from "../base/groups.ts";
 import {
   asKafkaError,
   type Cluster,
@@ -428,7 +429,8 @@ export class GenerationWriter implements CopySink {
   #changedGroups({ groupFailures, groups }: Survey): Group[] {
     const stored = this.contents.groups;
     const ids = new Set(groups.map(({ id }) => id));
-    const deleted = [...stored.values()].filter(({ id }) => !ids.has(id) && !groupFailures.has(id));
+    const isUnread = (id: string): boolean => groupFailures.has(id) || groupFailures.has(unlistedGroups);
+    const deleted = [...stored.values()].filter(({ id }) => !ids.has(id) && !isUnread(id));
     return [
       ...groups.filter((group) => !isSame(stored.get(group.id), group)),
       ...deleted.map((group) => ({ ...group, positions: [] })),

@@ -3,6 +3,7 @@ import type { Acl, KafkaError } from "@blumfeld/client";
 import { groupBy } from "@blumfeld/core/base";
 import { originalProducerId } from "@blumfeld/core/model";
 import { ApiKey } from "@blumfeld/core/protocol";
+import { isLastingFailure } from "../base/groups.ts";
 import {
   allTopics,
   asKafkaError,
@@ -56,7 +57,7 @@ export async function surveyOf(source: Cluster, options: SaveOptions): Promise<S
   const problems = [
     ...settingsProblems([...topics].filter(([, settings]) => settings === null).map(([{ name }]) => name)),
     ...selectionProblems(source, selection),
-    ...groupProblems(new Map([...failures].filter(([, error]) => !error.retriable))),
+    ...groupProblems(new Map([...failures].filter(([id, error]) => isLastingFailure(id, error)))),
   ];
   let acls: Acl[] | null = null;
   try {

@@ -37,6 +37,12 @@ export interface Group {
   readonly positions: readonly GroupPosition[];
 }
 
+/** Among the failures, this stands for the groups that a broker could not even list. */
+export const unlistedGroups = "(names unknown)";
+
+/** Whether a person should learn of this failure, because the next reading is unlikely to succeed. */
+export const isLastingFailure = (id: string, { retriable }: KafkaError): boolean => !retriable || id === unlistedGroups;
+
 export interface ReadGroups {
   readonly groups: readonly Group[];
   /** The groups that exist, but whose offsets could not be read. */
@@ -55,11 +61,12 @@ const commitForm = { versionMin: 8, versionMax: 9, errorCodesOf };
  */
 export async function readGroups(cluster: Cluster, isWanted: (topic: string) => boolean): Promise<ReadGroups> {
   const { admin } = cluster;
-  const listed = await admin.listGroups();
+  const failures = new Map<string, KafkaError>();
+  // A coordinator with a damaged partition may wait for an operator. The records must be copied meanwhile.
+  const listed = await admin.listGroups({ onPartial: (error) => failures.set(unlistedGroups, error) });
   const idsOf = (isShare: boolean): string[] =>
     listed.filter(({ type }) => (type.toLowerCase() === "share") === isShare).map(({ groupId }) => groupId);
   const groups: Group[] = [];
-  const failures = new Map<string, KafkaError>();
   const add = (id: string, isShare: boolean, all: readonly (GroupPosition & { error: KafkaError | null })[]): void => {
     const wanted = all.filter(({ topic }) => isWanted(topic));
     const error = wanted.find((position) => position.error !== null)?.error;

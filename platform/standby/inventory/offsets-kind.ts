@@ -1,6 +1,7 @@
 // Which groups have offsets in which topics. The offsets are copied with the records; here they are only removed.
 import type { KafkaError } from "@blumfeld/client";
 import { groupBy } from "@blumfeld/core/base";
+import { unlistedGroups } from "../base/groups.ts";
 import { type Cluster, isRefusal, readGroups } from "../base/index.ts";
 import { type Change, type ItemKind, itemKey, unknownValue, writeEach } from "./kind.ts";
 
@@ -10,6 +11,7 @@ const topicOf = ({ key }: Pick<Change, "key">): string => JSON.parse(key)[1];
 /** The groups among these that may only seem to be gone, because the source hides them or is loading them. */
 async function doubtfulGroups(source: Cluster, removals: readonly Change[]): Promise<Set<string>> {
   const { failures, groups } = await readGroups(source, () => true);
+  if (failures.has(unlistedGroups)) return new Set(removals.map(groupOf));
   const found = new Set(groups.flatMap(({ id, positions }) => positions.map(({ topic }) => itemKey(id, topic))));
   const asked = await source.admin.listOffsetsOfGroups([...new Set(removals.map(groupOf))]);
   for (const { groupId, offsets } of asked) for (const { topic } of offsets) found.add(itemKey(groupId, topic));

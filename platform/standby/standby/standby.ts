@@ -5,6 +5,7 @@
 // *problem* is a warning in the status. A *promotion* makes the copies writable, so that clients can switch to them.
 import type { ClientOptions, KafkaError } from "@blumfeld/client";
 import { housekeepingMs, type Logger, sleep } from "@blumfeld/core/base";
+import { isLastingFailure, unlistedGroups } from "../base/groups.ts";
 import {
   allTopics,
   asKafkaError,
@@ -305,11 +306,11 @@ export class Standby {
     if (cut === null) await this.#keeper.read();
     if (cut?.state !== "stored") return this.#problems.get("groups' offsets") ?? [];
     const failures = await this.#commitChanged(cut.groups);
-    if (failures.size === 0) this.#groupsMs = cut.readMs;
+    if (failures.size === 0 && !cut.failures.has(unlistedGroups)) this.#groupsMs = cut.readMs;
     await this.#keeper.read();
     // FENCED_STATE_EPOCH only means that a topic is just beginning or ceasing to be a copy, as in a promotion.
     const lasting = [...cut.failures, ...failures].filter(
-      ([, error]) => !error.retriable && error.code !== "FENCED_STATE_EPOCH",
+      ([id, error]) => isLastingFailure(id, error) && error.code !== "FENCED_STATE_EPOCH",
     );
     return groupProblems(new Map(lasting));
   }
