@@ -31,6 +31,8 @@ export class SimWorld {
   eventCount = 0;
   /** How far the wall clocks of processes have been off. */
   readonly wallSkewsMs = [0];
+  /** When the cluster was last recovered from one disk, which fences all transactional producers. */
+  recoveredMs = Number.NEGATIVE_INFINITY;
   /** Called after every event. Gets the process to which the event belonged, or null if it belonged to no process. */
   afterEvent: (owner: SimProcess | null) => void = () => {};
   private readonly queue = new EventQueue<SimProcess>();

@@ -60,6 +60,7 @@ async function continueFrom(stage: Stage, survivor: ClusterNode, others: readonl
     world.trace.add(`${survivor.name}: the cluster is recovered from its disk`);
     const ports = { disk: survivor.disk, random: world.random, clock: world.clockOf(new ClusterProcess("operator")) };
     recoverNode(survivor.settings(), { mode: "rebuild", isConfirmed: true }, ports);
+    world.recoveredMs = world.nowMs;
   }
   survivor.start();
   await stage.startAll();

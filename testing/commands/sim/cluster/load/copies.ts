@@ -42,6 +42,7 @@ export class Copies implements Load {
   private readonly seen = new Map<string, string>();
   /** Clients that were fenced before their transaction timed out, though no other producer had their transactional id. There must be none. */
   private readonly fencedAlone: string[] = [];
+  private readonly createdMs = new WeakMap<Producer, number>();
   private transactionCount = 0;
   private isFinishing = false;
 
@@ -96,6 +97,7 @@ export class Copies implements Load {
       pollRecordsMax: 20,
     });
     const producer = new Producer({ ...options, transactionalId: `copier${index}`, transactionTimeoutMs });
+    this.createdMs.set(producer, this.clients.world.nowMs);
     await producer.initTransactions();
     consumer.subscribe([source]);
     while (this.open() !== null || !this.isFinishing) {
@@ -130,7 +132,8 @@ export class Copies implements Load {
       });
     } catch (error) {
       if (error instanceof AbortedOnPurpose) this.aborted.add(number);
-      else if (error instanceof TransactionError && error.fate === "fatal") this.onFatal(error, number, beganMs);
+      else if (error instanceof TransactionError && error.fate === "fatal")
+        this.onFatal(producer, error, number, beganMs);
       else world.trace.note(`transaction ${number}: ${String(error)}`);
       return false;
     }
@@ -155,7 +158,7 @@ export class Copies implements Load {
         throw new AbortedOnPurpose();
       });
     } catch (error) {
-      if (error instanceof TransactionError && error.fate === "fatal") this.onFatal(error, number, beganMs);
+      if (error instanceof TransactionError && error.fate === "fatal") this.onFatal(producer, error, number, beganMs);
     }
   }
 
@@ -163,12 +166,13 @@ export class Copies implements Load {
    * Called when a producer has failed for good. Makes a note if the producer was fenced before its transaction timed out. Then throws the error, which ends the
    * client that copies the records. SimClients starts that client again.
    */
-  private onFatal(error: TransactionError, number: number, beganMs: number): never {
-    const { nowMs, wallSkewsMs } = this.clients.world;
+  private onFatal(producer: Producer, error: TransactionError, number: number, beganMs: number): never {
+    const { nowMs, recoveredMs, wallSkewsMs } = this.clients.world;
     const lastedMs = nowMs - beganMs;
     // As in Kafka, a coordinator compares its own clock with the start time, which another coordinator may have stored.
     const spreadMs = Math.max(...wallSkewsMs) - Math.min(...wallSkewsMs);
-    if (fencedCodes.has(error.code) && lastedMs + spreadMs < transactionTimeoutMs)
+    const isRetired = this.createdMs.get(producer)! <= recoveredMs;
+    if (fencedCodes.has(error.code) && !isRetired && lastedMs + spreadMs < transactionTimeoutMs)
       this.fencedAlone.push(
         `transaction ${number}: ${error.code} after ${lastedMs} ms, and nobody replaced its copier`,
       );
