@@ -65,3 +65,59 @@ test("a snapshot replaces the uncommitted epochs, and adds its own in their orde
   expect(known.spans.map(({ epoch }) => epoch)).toEqual([1, 3, 5]);
   expect(known.committedLogEnd).toEqual({ endOffset: 30, epoch: 5 });
 });
+
+const batch = (epoch: number, baseOffset: number, crc: number) => ({
+  epoch,
+  baseOffset,
+  crc,
+  lastOffset: baseOffset + 1,
+  timestampMs: 100 + baseOffset,
+});
+
+test("only a batch that is known to begin its epoch identifies it", () => {
+  const known = new Lineage();
+  for (const one of [batch(1, 0, 0), batch(1, 2, 5), batch(2, 4, 6), batch(3, 7, 7), batch(3, 9, 8)])
+    known.onBatch(one);
+  expect(known).toEqual(lineage([1, 0, 4, 0, 100], [2, 4, 6, 6, 104], [3, 7, 11, -1, 107]));
+  const fitting = [batch(1, 0, 0), batch(1, 1, 9), batch(9, 6, 9), batch(3, 7, 9)];
+  expect([...fitting, batch(1, 0, 9), batch(2, 3, 0)].filter((one) => known.admits(one))).toEqual(fitting);
+});
+
+test.each<[Span, Span]>([
+  [
+    [3, 8, 9, -1, 7],
+    [3, 8, 20, -1, 7],
+  ],
+  [
+    [3, 10, 11, 0, 7],
+    [3, 10, 20, 0, 7],
+  ],
+  [
+    [3, 10, 30, -1, 7],
+    [3, 10, 30, -1, 100],
+  ],
+])(
+  "an epoch keeps its best known beginning when %j is added",
+  (added, [epoch, startOffset, endOffset, crc, timestampMs]) => {
+    expect(lineage([3, 10, 20, -1], added).spans).toEqual([{ epoch, startOffset, endOffset, crc, timestampMs }]);
+  },
+);
+
+test("a part of a lineage ends at its offset, and a commit never goes back", () => {
+  const known = own.before(99);
+  expect(known.committedLogEnd).toEqual({ endOffset: 0, epoch: 0 });
+  known.commit(11);
+  known.commit(3);
+  expect(known.committed.spans).toEqual(lineage([1, 0, 10, 11], [3, 10, 11, 33]).spans);
+  expect(known.committedLogEnd).toEqual({ endOffset: 11, epoch: 3 });
+  expect(known.before(10)).toMatchObject({ committedEnd: 10, spans: [{ epoch: 1, endOffset: 10 }] });
+});
+
+test("0 is a checksum like any other, and clocks count only against a founding", () => {
+  expect(lineage([1, 0, 5, 0]).contradiction(own)).toMatch(/new cluster/);
+  expect(lineage([3, 10, 20, 0]).contradiction(lineage([3, 9, 10, -1]))).toMatch(/different records/);
+  expect(lineage([3, 10, 20, -1]).contradiction(lineage([3, 9, 10, -1]))).toBeNull();
+  expect(lineage([3, 10, 20, 33]).contradiction(lineage([9, 90, 91, -1, 1]))).toBeNull();
+  expect(own.contradiction(lineage([9, 90, 91, -1, 1]))).toMatch(/clock/);
+  expect(own.contradiction(new Lineage())).toBeNull();
+});
