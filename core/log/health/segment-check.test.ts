@@ -187,3 +187,36 @@ test("a check stores the active segment's index that a read has rebuilt in memor
   expect(replica.disk.readFile(path).toString("hex")).not.toContain(damaged);
   expect(await replica.scrub()).toEqual([]);
 });
+
+test("a check that a truncation interrupts begins again, and finds the damage", async () => {
+  const replica = await TestReplica.filled();
+  replica.flip(fileOf(8), 70);
+  await checkSegment(replica.log, 8, async () => replica.log.truncateTo(22 as Offset));
+  expect(replica.ranges).toEqual([[8, 10]]);
+  await expect(checkSegment(replica.log, 0, () => Promise.reject(new Error("stop")))).rejects.toThrow("stop");
+});
+
+test("nothing is rebuilt from producers that a hole has hidden", async () => {
+  const replica = (await new TestReplica().start()).transact("dcd|da|d");
+  replica.flip(fileOf(0), replica.log.forCleaner.segments[0]!.find(2)!.position + 65);
+  for (const suffix of [".snapshot", ".txnindex"]) replica.flip(fileOf(3, suffix), 9);
+  await replica.scrub();
+  expect(replica.disk.status(fileOf(3, ".snapshot"))).toBeNull();
+  expect(replica.log.abortedTransactions(0 as Offset, 9 as Offset)).toMatchObject([{ firstOffset: 2 }]);
+});
+
+test("a damaged snapshot from the middle of a segment is removed, not filled with older producers", async () => {
+  const replica = (await new TestReplica().start()).transact("dc|d");
+  await replica.restart("stop");
+  const path = fileOf(3, ".snapshot");
+  replica.flip(path, 9);
+  expect([await replica.scrub(), replica.disk.status(path)]).toEqual([[path], null]);
+});
+
+test("an entry that hides too many offsets is corrected, although it fits its marker", async () => {
+  const replica = (await new TestReplica().start()).transact("dc|da|d");
+  await replica.restart("stop");
+  replica.flip(fileOf(2, ".txnindex"), 17, 1);
+  await replica.scrub();
+  expect(replica.log.abortedTransactions(0 as Offset, 9 as Offset)).toMatchObject([{ firstOffset: 2 }]);
+});

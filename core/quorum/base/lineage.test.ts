@@ -121,3 +121,8 @@ test("0 is a checksum like any other, and clocks count only against a founding",
   expect(own.contradiction(lineage([9, 90, 91, -1, 1]))).toMatch(/clock/);
   expect(own.contradiction(new Lineage())).toBeNull();
 });
+
+test("a recovered history has one committed epoch", () => {
+  const recovered = Lineage.decode(newLineage({ endOffset: 1_000, epoch: 50 }, { uint32: () => 7 }, 5));
+  expect([recovered.committedEnd, recovered.spans]).toEqual([1_000, lineage([50, 0, 1_000, 7, 5]).spans]);
+});

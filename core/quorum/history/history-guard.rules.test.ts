@@ -101,3 +101,9 @@ test("a node that finds only another history's leader stops after 15 fetch timeo
   refuseAt(1150, false);
   expect(() => refuseAt(1150)).toThrow(OtherHistory);
 });
+
+test("a wait of 0 lets a node with partitions found a cluster", () => {
+  const { guard } = guarding({ settings: { emptyVoterWaitMs: 0 } });
+  guard.onFounded();
+  expect(guard.mayFound()).toBe(true);
+});
