@@ -1,5 +1,6 @@
 import { DiskError } from "@blumfeld/core/base";
 import { giveUpRange } from "@blumfeld/core/log";
+import { batchAt, batchHeaderBytes, batchRefreshCrc, batchStamp } from "@blumfeld/core/model";
 import { fileOf, pairBytes, rangeOf, TestReplica } from "@blumfeld/testing/support/log/damaged-logs.ts";
 import { expect, test } from "vitest";
 import { attemptRepair, type CopiedRange } from "./repair-attempt.ts";
@@ -79,4 +80,22 @@ test("a bug, a stop or a busy log never looks like the lack of a copy", async ()
   await expect(attempt([source("a", [])], replica, AbortSignal.abort(new Error("stop")))).rejects.toThrow("stop");
   replica.log.forCleaner.damage.isRepairing = true;
   expect(await attempt([whole], replica)).toBe("local the log was busy");
+});
+
+test("neither an empty batch of compaction nor a filler behind the range counts as given up", async () => {
+  const compacted = Buffer.from(filler.records).fill(0, batchAt.baseTimestamp, batchAt.producerId);
+  batchRefreshCrc(compacted, 0);
+  const behind = Buffer.from(filler.records.subarray(0, batchHeaderBytes));
+  batchStamp(behind, 0, 6, 2);
+  for (const records of [compacted, Buffer.concat([piece(0, 6).records, behind])])
+    expect(await attempt([source("a", [{ ...filler, records }]), away], await damaged())).toMatch(
+      /^a 0-6 \S+ batches$/,
+    );
+});
+
+test("a foreign source does not fill a missing range of a compacted log", async () => {
+  const replica = await TestReplica.filled();
+  await replica.restart("stop", () => replica.disk.removeFile(fileOf(0)));
+  Object.assign(replica.log.forCleaner, { cleanedOffset: 8 });
+  expect(await attempt([{ ...whole, isForeign: true }], replica)).toContain("could bring deleted keys back");
 });

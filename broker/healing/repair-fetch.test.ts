@@ -3,13 +3,14 @@ import { ErrorCode } from "@blumfeld/core/protocol";
 import { fileOf, pairBytes, TestReplica } from "@blumfeld/testing/support/log/damaged-logs.ts";
 import { quietLogger } from "@blumfeld/testing/support/log/fixtures.ts";
 import { expect, test, vi } from "vitest";
+import { AclOperation, clusterResourceName, ResourceType } from "../base/security-interfaces.ts";
 import { answerRepairFetch } from "./repair-fetch.ts";
 
 async function serving() {
   const replica = await TestReplica.filled();
   const partition = { topicId: "id", log: replica.log, fetchProblem: vi.fn((): number => ErrorCode.NONE) };
   const parts = {
-    authorizer: { authorize: () => true },
+    authorizer: { authorize: vi.fn(() => true) },
     metadata: { image: { topics: { byId: new Map([["id", { name: "t" }]]) } } },
     partitions: new Map([["t", partition]]),
     logger: quietLogger,
@@ -23,7 +24,7 @@ async function serving() {
     );
     return response.responses![0]!.partitions![0]!;
   };
-  return { fetch, partition, replica };
+  return { ...parts, fetch, partition, replica };
 }
 
 test.each([
@@ -64,4 +65,14 @@ test("a replica that cannot vouch for its log responds with an error", async () 
   expect(await errorCode()).toBe(ErrorCode.KAFKA_STORAGE_ERROR);
   partition.topicId = "earlier";
   expect(await errorCode()).toBe(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+});
+
+test("a fetch needs a broker's right, and learns how far the log is compacted", async () => {
+  const { authorizer, fetch, partition } = await serving();
+  Object.assign(partition.log.forCleaner, { cleanedOffset: 8 });
+  expect(await fetch(0, 8)).toMatchObject({ partitionIndex: 0, removals: { endOffset: 8, isLeaderDamaged: false } });
+  partition.log.forCleaner.removals.raiseTo(9);
+  expect(await fetch(0, 8)).toMatchObject({ removals: { endOffset: 9 } });
+  const right = [AclOperation.ClusterAction, ResourceType.Cluster, clusterResourceName];
+  expect(authorizer.authorize.mock.calls).toEqual(Array(2).fill([expect.anything(), ...right]));
 });

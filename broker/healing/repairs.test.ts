@@ -129,3 +129,37 @@ test.each([true, false])("a forced range is followed until its peer returns (wit
   };
   expect(journal.add.mock.calls.slice(1)).toMatchObject(hasRecords ? [[report]] : []);
 });
+
+test("a comparison ends only its own forced range, and equal records are no difference", async () => {
+  const { journal, look, peer, repairs, step, timers } = await repairing();
+  const own = { ...rangeOf(4, 6), topicId: "id", partition: 7 };
+  const others = [
+    { ...own, topicId: "other" },
+    { ...own, partition: 8 },
+  ];
+  Object.assign(journal, { forced: [own, ...others] });
+  look();
+  repairs.close();
+  expect(timers.size).toBe(0);
+  Object.assign(peer, { isRunning: true, records: sound });
+  look();
+  await step();
+  expect([journal.forced, journal.add.mock.calls]).toMatchObject([others, [[{ state: "repaired" }]]]);
+});
+
+test("a filler that is copied from a peer counts as given up, not as a repair", async () => {
+  const other = await repairing({ replicas: [1] });
+  await other.giveUp(2, 4);
+  const { journal, peer, repairs, step } = await repairing();
+  Object.assign(peer, { isRunning: true, records: [...other.replica.batches(2)][0] });
+  expect([await step(), repairs.repairCount, journal.add.mock.calls]).toMatchObject(["", 0, [[{ state: "given-up" }]]]);
+});
+
+test.each([[[1]], [[1, 2]]])("a cut by the start is a loss only without peers: %j", async (replicas) => {
+  const { journal, look, partition } = await repairing({ replicas });
+  partition.log.forCleaner.damage.truncatedOffset = 24;
+  look();
+  look();
+  const loss = { ...rangeOf(24, 25), state: "given-up", detail: expect.stringContaining("at offset 24") };
+  expect(journal.add.mock.calls).toMatchObject(replicas.length === 1 ? [[loss]] : []);
+});

@@ -161,3 +161,42 @@ test.each([
   expect(errors.join()).toMatch(message);
   expect(folders()).toEqual([stray]);
 });
+
+test.each([
+  [[3], [1], /^t-1$/],
+  [[], [], /^t-1$/],
+  [[], [3], /-stray$/],
+])("without a leader, with %j in sync and %j eligible, a copy becomes %s", async (isr, elr, name) => {
+  const { adoptOnBroker3, apply, folders, start } = brokerWith("t-1");
+  adoptOnBroker3(1);
+  const value = { topicId: topic.topicId, partitionId: 1, isr, eligibleLeaderReplicas: elr };
+  apply([{ type: "PartitionChangeRecord", version: 2, value }]);
+  await start();
+  expect(folders()).toEqual([expect.stringMatching(name)]);
+});
+
+test("a copy on a node that is no replica is put aside", async () => {
+  const { adoptOnBroker3, folders, start } = brokerWith("t-1");
+  adoptOnBroker3(1, { replicationFactor: 1 });
+  await start();
+  expect(folders()).toEqual([expect.stringMatching(/-stray$/)]);
+});
+
+test.each([
+  [null, 20, true],
+  [[3, 1], 20, false],
+  [[1, 3], 50, false],
+])(
+  "with %j in sync before, a copy that is offered in epoch %i counts as committed: %s",
+  async (isr, leaderEpoch, isCommitted) => {
+    const { adoptOnBroker3, apply, disk, start } = brokerWith("t-1", { leaderEpoch });
+    if (isr !== null) {
+      adoptOnBroker3(1);
+      apply([{ type: "PartitionChangeRecord", version: 0, value: { topicId: topic.topicId, partitionId: 1, isr } }]);
+    }
+    await start();
+    disk.crash({ writes: "all", names: "all" });
+    expect(disk.readFile("/data/replication-offset-checkpoint").includes("t 1")).toBe(isCommitted);
+    expect(disk.status(pendingAdoptionsFile("/data"))).toBeNull();
+  },
+);

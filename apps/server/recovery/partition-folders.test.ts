@@ -1,6 +1,7 @@
 import { mebibyte } from "@blumfeld/core/base";
 import { offsetFileName } from "@blumfeld/core/log";
 import { MemoryDisk } from "@blumfeld/host/disk";
+import { TestReplica, topicId } from "@blumfeld/testing/support/log/damaged-logs.ts";
 import { batchOf, plainBatch } from "@blumfeld/testing/support/log/fixtures.ts";
 import { expect, test } from "vitest";
 import { findFolders } from "./partition-folders.ts";
@@ -46,5 +47,13 @@ test("a batch inside the value of a large last record is not taken for the log's
   expect(found({ "t-0": { 0: [large] }, "t-1": { 0: [large, pair(1)] } })).toMatchObject([
     { partition: 1, endOffset: 3, lastEpoch: 2 },
     { partition: 0, endOffset: 1, lastEpoch: 1 },
+  ]);
+});
+
+test("a producer that only the last snapshot names still counts", async () => {
+  const replica = await TestReplica.filled();
+  replica.transact("dc|").append();
+  expect(findFolders(replica.disk, ["/one"])).toMatchObject([
+    { directory: "/one", topicId, producerIdMax: 5, endOffset: 28 },
   ]);
 });
