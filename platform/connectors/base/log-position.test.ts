@@ -4,11 +4,13 @@ import {
   comparePositions,
   isTruncate,
   type LogPosition,
+  nextEpoch,
   parsePosition,
   positionOf,
   positionText,
   resyncHeader,
   resyncIdOf,
+  sequenceIn,
 } from "./log-position.ts";
 
 const at = (source: object): LogPosition => positionOf({ op: "c", source: { name: "shop", ...source } })!;
@@ -77,3 +79,22 @@ it("recognises truncates and the id of a reading", () => {
     expect(resyncIdOf({ headers: [{ name: resyncHeader, schema: null, value }] })).toBe("a1");
   expect(resyncIdOf({ headers: [] })).toBeNull();
 });
+
+it.each(["postgresql", "mysql", "mongodb"])(
+  "a later epoch of %s is later, however low its positions are",
+  (connector) => {
+    const change = (epoch: number, pos: number, ts_ms = 1000, name = "shop") => {
+      const sequence = sequenceIn(epoch, connector === "postgresql" ? `[null,"${pos}"]` : null);
+      return parsePosition(positionText(at({ connector, name, sequence, file: "bin.1", pos, ord: pos, ts_ms })))!;
+    };
+    const first = nextEpoch(0, 1000);
+    const second = nextEpoch(first, 900);
+    expect([first, second]).toEqual([1000, 1001]);
+    const positions = [change(0, 90), change(first, 50, 5000), change(first, 60, 5000), change(second, 10)];
+    for (const [i, a] of positions.entries())
+      for (const [j, b] of positions.entries()) expect(comparePositions(a, b)).toBe(Math.sign(i - j));
+    expect(comparePositions(change(0, 90, 1001), change(first, 50))).toBeNull();
+    expect(comparePositions(change(0, 90, 1000, "other"), change(first, 50))).toBeNull();
+    expect(sequenceIn(0, null)).toBeNull();
+  },
+);

@@ -10,7 +10,10 @@ export { resyncHeader };
 
 export interface LogPosition {
   readonly database: "postgresql" | "mysql" | "mongodb";
-  /** Which log: the source's `topic.prefix`, for MySQL followed by the name of the binlog files without their number. */
+  /**
+   * Which log: the source's `topic.prefix`, for MySQL followed by the name of the binlog files without their number.
+   * After a fork of the database's history, it begins with the epoch and `#`.
+   */
   readonly log: string;
   /** The numbers that decide the order, the most significant first. */
   readonly place: readonly bigint[];
@@ -67,9 +70,11 @@ export function positionOfSource(source: unknown): LogPosition | null {
   const mark = String(memberOf(source, "snapshot") ?? "false");
   const isSnapshot = mark !== "false" && mark !== "incremental";
   const timeUs = integer("ts_us") ?? (integer("ts_ms") ?? 0n) * 1000n;
-  const log = String(memberOf(source, "name") ?? "");
+  const sequence = sequencePattern.exec(String(memberOf(source, "sequence")));
+  const name = String(memberOf(source, "name") ?? "");
+  const log = sequence?.[3] === undefined ? name : `${sequence[3]}#${name}`;
   if (connector === "postgresql") {
-    const place = postgresPlace(memberOf(source, "sequence"), integer("lsn"));
+    const place = postgresPlace(sequence, integer("lsn"));
     return place && { database: connector, log, place, serverId: 0n, timeUs, isSnapshot };
   }
   if (connector === "mongodb") {
@@ -93,15 +98,40 @@ export function positionOfSource(source: unknown): LogPosition | null {
  * has the end of the transaction that was committed before. The greater of the two lies behind everything in earlier
  * transactions, and before the change's own commit.
  */
-function postgresPlace(sequence: unknown, lsn: bigint | null): bigint[] | null {
-  const parts = typeof sequence === "string" ? sequencePattern.exec(sequence) : null;
+function postgresPlace(parts: RegExpExecArray | null, lsn: bigint | null): bigint[] | null {
   const own = integerOf(parts?.[2]) ?? lsn;
   if (own === null) return null;
   const committed = integerOf(parts?.[1]) ?? 0n;
   return [committed > own ? committed : own, own];
 }
 
-const sequencePattern = /^\[\s*"?(\d+|null)"?\s*,\s*"?(\d+|null)"?\s*\]$/;
+const sequencePattern = /^\[\s*"?(\d+|null)"?\s*,\s*"?(\d+|null)"?\s*(?:,"(\d+)")?\]$/;
+
+/**
+ * Returns the epoch that begins when a source finds that its position is not in the database's history, as after a
+ * restore. Positions may go backwards then, so the records name their epoch. The first is 0. Each other is the time at
+ * which it began, so that a source which crashes before it has stored one does not use it twice.
+ */
+export const nextEpoch = (epoch: number, nowMs: number): number => Math.max(epoch + 1, Math.ceil(nowMs));
+
+/** Returns `source.sequence` with the epoch as its third element. In the first epoch it stays as Debezium has it. */
+export function sequenceIn(epoch: number, sequence: string | null): string | null {
+  return epoch === 0 ? sequence : `${(sequence ?? "[null,null]").slice(0, -1)},"${epoch}"]`;
+}
+
+function epochOf({ log, timeUs }: LogPosition) {
+  const [, epoch = "0", source] = /^(?:(\d+)#)?([^/]*)/.exec(log)!;
+  return { startUs: BigInt(epoch) * 1000n, source, timeUs };
+}
+
+function compareEpochs(a: LogPosition, b: LogPosition): number | null {
+  const one = epochOf(a);
+  const other = epochOf(b);
+  if (one.source !== other.source || one.startUs === other.startUs) return null;
+  const [earlier, later, order] = one.startUs < other.startUs ? [one, other, -1] : [other, one, 1];
+  // A source whose offsets were deleted is in the epoch 0 again.
+  return earlier.startUs === 0n && earlier.timeUs > later.startUs ? null : order;
+}
 
 function integerOf(value: unknown): bigint | null {
   if (typeof value === "bigint") return value;
@@ -114,7 +144,8 @@ function integerOf(value: unknown): bigint | null {
  * several changes can share. Returns null for positions in different logs, as after a failover of MySQL.
  */
 export function comparePositions(a: LogPosition, b: LogPosition): number | null {
-  if (a.database !== b.database || a.log !== b.log) return null;
+  if (a.database !== b.database) return null;
+  if (a.log !== b.log) return compareEpochs(a, b);
   if (a.serverId !== b.serverId && a.serverId !== 0n && b.serverId !== 0n) return null;
   const index = a.place.findIndex((number, at) => number !== b.place[at]);
   if (index < 0) return 0;

@@ -1,5 +1,6 @@
 // The field `source` of every record: where in the database a change comes from. Each database's connector adds fields of its own.
 import { type Schema, schemaOf, struct } from "@blumfeld/connect";
+import { sequenceIn } from "../../base/log-position.ts";
 import type { Fields } from "./fields.ts";
 
 /** The version of Debezium whose format the records have. It stands in `source.version`, which some consumers check. */
@@ -47,6 +48,8 @@ export interface SourceBlockOptions {
 export class SourceBlock {
   readonly schema: Schema;
   readonly connector: string;
+  /** Which of the database's histories the records come from. See `nextEpoch`. */
+  epoch = 0;
   readonly #prefix: string;
   #lastUs = -1n;
   #lastMs = 0n;
@@ -95,7 +98,7 @@ export class SourceBlock {
     own.ts_ms = this.#lastMs;
     own.snapshot = snapshot;
     own.db = db;
-    own.sequence = sequence;
+    own.sequence = sequenceIn(this.epoch, sequence);
     own.ts_us = timeUs;
     own.ts_ns = this.#lastNs;
     return own;
