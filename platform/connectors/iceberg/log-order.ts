@@ -4,7 +4,8 @@
 // point in the log, and a restart needs nothing but the offsets.
 import type { SinkRecord, TopicPartition } from "@blumfeld/connect";
 import { assert, BinaryHeap } from "@blumfeld/core/base";
-import { isTruncate, type LogPosition, operationOf, positionOf } from "../base/log-position.ts";
+import { isTruncate, type LogPosition, operationOf, positionOf, resyncIdOf } from "../base/log-position.ts";
+import { resyncRowCountOf } from "../base/resync-end.ts";
 import { orderOf } from "./follow/change-order.ts";
 import { gapsRepairedBy } from "./follow/repaired-gaps.ts";
 import type { Context } from "./table-sink.ts";
@@ -16,6 +17,8 @@ export interface PositionedRecord {
   readonly position: LogPosition | null;
   /** For a truncate: the fingerprints of the gaps that it repairs. */
   readonly gaps?: readonly string[];
+  /** Set for the row that ends a resync. */
+  readonly isLastRow?: true;
 }
 
 interface Queue {
@@ -39,8 +42,13 @@ const sizeOf = ({ first, waiting }: Queue): number => waiting.length - first;
 
 const isLoneTombstone = ({ position, record }: PositionedRecord): boolean => position === null && record.value === null;
 
+/** Whether `last` ends a resync, and the other record belongs to that or was sent before, so that rows may follow it. */
+const endsAfter = ({ isLastRow, record: last }: PositionedRecord, { record }: PositionedRecord): boolean =>
+  isLastRow === true && (resyncIdOf(record) === resyncIdOf(last) || (record.timestamp ?? 0) < (last.timestamp ?? 0));
+
 /**
- * Whether one record is to be applied before another. The first of these rules that tells them apart decides:
+ * Whether one record is to be applied before another. The last row of a resync waits for all its other rows. Otherwise
+ * the first of these rules that tells them apart decides:
  *
  * 1. The earlier position in the database's log is first. At the same position, a truncate is first.
  * 2. The earlier timestamp is first.
@@ -49,6 +57,8 @@ const isLoneTombstone = ({ position, record }: PositionedRecord): boolean => pos
  * 4. The lower partition is first.
  */
 function isBefore(one: PositionedRecord, other: PositionedRecord): boolean {
+  if (endsAfter(one, other)) return false;
+  if (endsAfter(other, one)) return true;
   const order = orderOf(one.position, other.position);
   if (order !== null && order !== 0) return order < 0;
   if (order === 0 && isTruncate(one.record) !== isTruncate(other.record)) return isTruncate(one.record);
@@ -121,7 +131,9 @@ export class LogOrder {
     const operation = operationOf(record.value);
     queue.deletion = operation === "d" ? position : null;
     queue.end = offset + 1;
-    if (operation !== "t") queue.waiting.push({ record, position });
+    if (operation === "r" && resyncRowCountOf(record) !== null)
+      queue.waiting.push({ record, position, isLastRow: true });
+    else if (operation !== "t") queue.waiting.push({ record, position });
     else queue.waiting.push({ record, position, gaps: gapsRepairedBy(record, this.#context.notices, queues.size) });
   }
 

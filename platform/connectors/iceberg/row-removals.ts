@@ -4,6 +4,7 @@
 // the row belongs now. An update may have moved the row out of another table, a deletion often has only the row's key,
 // and a truncate has no row. So these go to every table that has had records of the topic.
 import type { SinkRecord } from "@blumfeld/connect";
+import { resyncRowCountOf } from "../base/resync-end.ts";
 import { isEnvelope, namesRemoval, valueAt } from "./records/change.ts";
 import { isKeyed } from "./settings.ts";
 import type { Context } from "./table-sink.ts";
@@ -22,8 +23,10 @@ export function rowRemovals({ settings }: Pick<Context, "settings">): (record: S
     }
     // Debezium's envelope has the row in `after`. Only a route field in it lets a row move between tables.
     if (!field.startsWith("after.")) return null;
-    // For the other tables, an update ("u") becomes the deletion ("d") of the updated row.
-    if (value.op === "u") return { ...record, value: { ...value, op: "d", before: value.after, after: null } };
+    // For the other tables, an update ("u") becomes the deletion ("d") of the updated row. So does the last row of a
+    // resync, for which they all wait.
+    if (value.op === "u" || (value.op === "r" && resyncRowCountOf(record) !== null))
+      return { ...record, value: { ...value, op: "d", before: value.after, after: null } };
     return namesRemoval(value, "op") ? record : null;
   };
 }

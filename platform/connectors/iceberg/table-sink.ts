@@ -29,7 +29,9 @@ import {
   type Type,
   unchanged,
 } from "@blumfeld/iceberg";
+import { resyncIdOf } from "../base/log-position.ts";
 import { ColumnRetyper, type RetypedTable } from "./column-retyper.ts";
+import { ResentRows } from "./follow/resent-rows.ts";
 import type { IndexStore } from "./index-store.ts";
 import { type Lake, propertiesOfNewTable } from "./lake.ts";
 import type { Change } from "./records/change.ts";
@@ -81,6 +83,7 @@ export class TableSink {
    * and the insertion lacks the large values.
    */
   readonly #rowsDeletedForKeyChange = new RecentMap<string, ReadonlyMap<number, unknown>>(100);
+  #resentRows = new ResentRows();
   #index: IndexStore | null = null;
   /** Null until a record needs them, and again when they may have changed. */
   #keyIds: readonly number[] | null = null;
@@ -155,6 +158,7 @@ export class TableSink {
    * a reshape, `followRollback` restores the schema of that time.
    */
   async reset(): Promise<void> {
+    this.#resentRows = new ResentRows();
     this.#dropKeys();
     await this.load();
     if (this.writer === null) return;
@@ -217,6 +221,11 @@ export class TableSink {
    * something to wait for. A DataError means that the record changed no row.
    */
   apply(record: SinkRecord, change: Change, hooks: TaskHooks, handling: Handling = {}): Promise<void> | null {
+    const { notices } = this.#context;
+    const resent =
+      this.#isKeyed || record.headers.length === 0 ? null : this.#resentRows.noticeOf(record, change, this);
+    if (resent !== null && notices !== undefined)
+      return notices.raise(resent).then(() => this.apply(record, change, hooks, handling) ?? undefined);
     try {
       const work = this.#applyWithoutRetyping(record, change, hooks, "strict");
       return work?.catch((error: unknown) => this.#retypeAndApply(error, record, change, hooks, handling)) ?? null;
@@ -498,6 +507,8 @@ export class TableSink {
     const plan = (metadata: TableMetadata) => rows.evolved(metadata, change, hooks.samples());
     if (plan(this.#writer.metadata) === null)
       throw new DataError("the value has fields for which no column can be made; give them one type");
+    // A new column is hidden from readers only after the first commit of its resync.
+    if (this.#writer.isTruncating && resyncIdOf(record) !== null) await hooks.commit();
     await this.#writer.evolve(plan);
     await this.#applyWithoutRetyping(record, change, hooks, mode);
   }

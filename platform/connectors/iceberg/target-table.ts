@@ -172,7 +172,10 @@ export class TargetTable {
     await this.announce();
     if (this.sink.writer !== null && !this.sink.isHalted && (isDue || isForced)) {
       const marks = Object.fromEntries([...this.#followed].map(([topic, followed]) => [topic, followed.marks]));
-      this.batch = await this.sink.writer.seal(ranges, this.newestRecordMs, marks);
+      const batch = await this.sink.writer.seal(ranges, this.newestRecordMs, marks);
+      // Readers keep the former rows until a resync has brought all new ones.
+      const isStaged = Object.values({ ...this.#marks, ...marks }).some(({ own }) => own?.reading !== undefined);
+      this.batch = { ...batch, isStaged };
     }
     this.isTouched = false;
   }

@@ -19,6 +19,7 @@ import {
 import { expiredAncestor } from "./expired-history.ts";
 import { decidesProgress } from "./progress.ts";
 import { type Change, nextSnapshot } from "./snapshot.ts";
+import { hasStaged, storedCommit, withStaged } from "./staging.ts";
 import { type ManifestCache, type TablePorts, type TableUse, TableView, type TracedTable } from "./table-view.ts";
 
 export type { TablePorts };
@@ -28,6 +29,11 @@ export interface Intent {
   readonly snapshotId: SnapshotId;
   /** Whether a request has no clear response yet. It may have been applied or may still be, so its files must stay. */
   isInDoubt: boolean;
+  /**
+   * True hides the snapshot from readers, and all later commits of this writer too. False shows them all at once.
+   * Without it, the snapshot is hidden if the one before it is.
+   */
+  readonly isStaged?: boolean;
 }
 
 const conflictsMax = 20;
@@ -45,6 +51,8 @@ export class Table {
   readonly #commits = new OneAtATime();
   /** The last search for an expired ancestor. The ancestors of a snapshot never change. */
   #expiredSearch: { readonly from: SnapshotId; readonly expired: Snapshot } | null = null;
+  /** The metadata as the catalog has it, by that of the views, which show the staged commits as the table's. */
+  readonly #stored = new WeakMap<TableMetadata, TableMetadata>();
 
   private constructor(loaded: LoadedTable, use: TableUse, ports: TablePorts) {
     this.#use = use;
@@ -146,7 +154,7 @@ export class Table {
   async #sendSnapshot(view: TableView, commit: Commit, intent: Intent): Promise<TableView> {
     const wasInDoubt = intent.isInDoubt;
     intent.isInDoubt = true;
-    const committed = await this.#send(view, commit).catch(async (error: unknown) => {
+    const committed = await this.#send(view, commit, intent.isStaged).catch(async (error: unknown) => {
       if (!(error instanceof CommitConflict)) throw error;
       // A request that a proxy has repeated conflicts with itself, so only the table can tell that it has failed.
       const latest = await this.load();
@@ -158,7 +166,9 @@ export class Table {
     return committed;
   }
 
-  async #send({ store }: TableView, commit: Commit): Promise<TableView> {
+  async #send({ metadata, store }: TableView, planned: Commit, isStaged?: boolean): Promise<TableView> {
+    const stored = this.#stored.get(metadata) ?? metadata;
+    const commit = storedCommit(stored, this.#use, planned, isStaged ?? hasStaged(stored, this.#use));
     return this.#updateView({ store, metadata: await this.#ports.catalog.commit(this.#use.name, commit) });
   }
 
@@ -166,7 +176,9 @@ export class Table {
    * Makes `view` show the loaded table. The view needs the writer's offsets, which are found by walking back through
    * the branch's snapshots. If the unexpired ones do not settle that search, it continues in earlier metadata files.
    */
-  async #updateView(loaded: LoadedTable): Promise<TableView> {
+  async #updateView(stored: LoadedTable): Promise<TableView> {
+    const loaded = { ...stored, metadata: withStaged(stored.metadata, this.#use) };
+    if (loaded.metadata !== stored.metadata) this.#stored.set(loaded.metadata, stored.metadata);
     const { branch, writer } = this.#use;
     const endsSearch = (snapshot: Snapshot): boolean => decidesProgress(snapshot, loaded.metadata, branch, writer);
     const history = historyOf(loaded.metadata, branch, endsSearch);

@@ -57,8 +57,12 @@ async function start({
     reading.hold();
     reading.setSnapshotFilter((_, [first]) => Number(first!.sourceOffset.at) <= 5);
     await reading.begin(record(name, "t", null), 2);
+    // The truncate record is sent when the first row is read, and that row with the next.
+    const ids = [1, 2];
+    const { isRowsOnly } = run.resyncs.list().findLast(({ state }) => state === "reading")!;
+    if (!isRowsOnly) await reading.add(record(name, "r", ids.shift()!), 1);
     await meanwhile?.(run, reading);
-    for (const id of [1, 2]) await reading.add(record(name, "r", id), 1);
+    for (const id of ids) await reading.add(record(name, "r", id), 1);
   };
   const reader = {
     async run(given: ReaderRun) {
@@ -275,6 +279,7 @@ test("the log waits when too many changes wait, but not while the reading waits 
   await beforeSnapshot;
   expect([beforeSnapshot === null, reading.room]).toEqual([false, null]);
   await reading.begin(record("t", "t", null), null);
+  await reading.add(record("t", "r", 1), 1);
   const duringRows = reading.room;
   await Promise.all([duringRows, reading.release()]);
   expect([duringRows === null, queue.recordCount]).toEqual([false, 2]);
@@ -297,6 +302,7 @@ test.each([true, false])("a row without a key can be repeated only behind a trun
   const queue = new RecordQueue({ batchMax: 9, recordsMax: 9, batchBytesMax: 9, bytesMax: 9 });
   const rest = { table: "t", id: "1", attempt: 1, isFirst: true, placeholder: "?", onHold() {} };
   const reading = new TableReading({ ...rest, queue, isRowsOnly, signal: new AbortController().signal });
+  void reading.begin(record("t", "t", null), null);
   void reading.add(record("t", "r", 1), 1);
   expect(reading.lockHolder.isRepeatable()).toBe(true);
   void reading.add(record("t", "r", null), 1);

@@ -27,6 +27,7 @@ import {
 import { assert, type Logger, within } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
 import { resyncIdOf } from "../../base/log-position.ts";
+import { selectsRows } from "../../base/resync-end.ts";
 import { NamePatterns } from "../choice/patterns.ts";
 import { isResyncAutomatic } from "../settings/resync-mode.ts";
 import { rowSettingsText } from "../settings/row-settings-text.ts";
@@ -388,6 +389,7 @@ export class Resyncs implements TableResyncs {
       // The topic of a table that has just joined the capture has none of its rows, so none can arrive twice.
       isFirst: planned.cause === "joined",
       placeholder: this.#placeholder,
+      mayLoseEnd: selectsRows(this.#options.config),
       signal: attached.stop.signal,
       onKeylessRows: () => {
         if (planned.id === this.#interruptedId) notices.lose(rowsRepeated(planned.table, "a restart"));
@@ -429,6 +431,7 @@ export class Resyncs implements TableResyncs {
       const obstacle = planned.isRowsOnly ? null : await this.#obstacleOf(planned.table);
       if (obstacle !== null) throw new Error(`${obstacle.reason}; ${obstacle.remedy}`);
       await source.read(planned.table, reading);
+      await reading.end(() => this.#save());
     } catch (cause) {
       if (reading.signal.aborted || cause instanceof RetriableError) throw cause;
       error = `${table} could not be read again: ${(cause as Error).message}.`;

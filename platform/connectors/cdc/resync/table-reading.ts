@@ -9,15 +9,17 @@
 //
 //   new → holding (`hold`): the table's changes are given to `onChange`
 //   holding → filtering (`setSnapshotFilter`): it is known which changes the snapshot contains
-//   filtering → sending (`begin`): the truncate record is sent, and then each row (`add`)
+//   filtering → sending (`begin`): the truncate record is sent, and then each row (`add`) but the last
+//   sending → ended (`end`): the last row is sent, with the header that lets the sinks show the new rows
 //   any state → released (`release`): the held changes are sent, and later ones pass again
 //
 // A truncate record tells the sinks to empty their copies of the table. A reading without one is *rows only*. An update
 // *lacks values* if the log has omitted columns, such as large ones that did not change.
 
 import { type Header, type SourceRecord, schemaOf } from "@blumfeld/connect";
-import { mebibyte } from "@blumfeld/core/base";
+import { assert, mebibyte } from "@blumfeld/core/base";
 import { resyncHeader } from "../../base/log-position.ts";
+import { pendingRows, resyncRowsHeader } from "../../base/resync-end.ts";
 import type { LockHolder } from "../task/lock-watch.ts";
 import type { RecordQueue } from "../task/record-queue.ts";
 
@@ -44,6 +46,8 @@ export interface TableReadingOptions {
   /** Aborts `signal`, and starts another attempt. */
   readonly onGiveWay?: () => void;
   readonly heldBytesMax?: number;
+  /** Whether a transform may drop the last row. The sinks are then not told to wait for it. */
+  readonly mayLoseEnd?: boolean;
 }
 
 interface Held {
@@ -56,6 +60,8 @@ interface Held {
 const heldBytesMax = 64 * mebibyte;
 /** A reading without a truncate record fails if more keys than this change while it runs. */
 const changedKeysMax = 1_000_000;
+/** An estimate, for the queue's bound. */
+const truncateBytes = 1000;
 
 /** JSON that also takes bigints. It serves to compare keys and to search values. */
 const textOf = (value: unknown): string =>
@@ -82,6 +88,8 @@ export class TableReading {
   #isInSnapshot: IsInSnapshot | null = null;
   #held: Held[] = [];
   #heldBytes = 0;
+  /** The truncate record or the latest row. Its headers depend on whether a further row follows. */
+  #unsent: Pick<Held, "bytes" | "record"> | null = null;
   /** Set while the log waits because too many changes are held. */
   #room: { readonly promise: Promise<void>; readonly resume: () => void } | null = null;
   /** Without a truncate record: the keys for which a change has already sent the whole row or its deletion. */
@@ -134,14 +142,13 @@ export class TableReading {
     this.#resumeLog();
   }
 
-  /** Step 3: sends the truncate record, if the reading has one. */
+  /** Step 3: takes the truncate record, if the reading has one. It is sent when the first row is read, or by `end`. */
   async begin(truncate: SourceRecord, rowsEstimate: number | null): Promise<void> {
     this.signal.throwIfAborted();
     this.#hasBegun = true;
     this.rowsEstimate = rowsEstimate;
     if (this.#options.isRowsOnly) return;
-    // The last argument is an estimate of the record's size in bytes, for the queue's bound.
-    await this.#send({ ...truncate, isForEveryPartition: true }, this.#headersOf(truncate), 1000);
+    this.#unsent = { record: { ...truncate, isForEveryPartition: true }, bytes: truncateBytes };
   }
 
   /**
@@ -152,7 +159,11 @@ export class TableReading {
     const { isFirst, isRowsOnly, table } = this.#options;
     this.signal.throwIfAborted();
     this.rows++;
-    if (!isRowsOnly) return this.#send(row, this.#headersOf(row), bytes);
+    if (!isRowsOnly) {
+      const room = this.#sendUnsent(this.rows === 1 ? pendingRows : null);
+      this.#unsent = { record: row, bytes };
+      return room;
+    }
     if (row.key === null && !isFirst)
       throw new Error(`${table} has no key, so without a truncate record its copies would get each row twice`);
     // Without a key and a truncate record, another attempt would give the copies this row twice.
@@ -164,6 +175,26 @@ export class TableReading {
       throw new Error(`more than ${changedKeysMax} rows of ${table} have changed meanwhile; try it at a quieter time`);
     const isOutdated = this.#changedKeys.size > 0 && this.#changedKeys.has(textOf(row.key));
     return isOutdated ? null : this.#send(row, row.headers, bytes);
+  }
+
+  /**
+   * Step 5: sends the last row, or the truncate record of an empty table. `flush` resolves when Kafka has the earlier
+   * records, so a sink that gets the last row can read all others, in whichever partitions they are.
+   */
+  async end(flush: () => Promise<void>): Promise<void> {
+    if (this.#unsent === null) return;
+    await flush();
+    this.signal.throwIfAborted();
+    await this.#sendUnsent(this.rows === 0 ? null : String(this.rows));
+  }
+
+  /** `rows` is the value of the header that marks both ends of the reading, or null for a record without it. */
+  #sendUnsent(rows: string | null): Promise<void> | null {
+    assert(this.#unsent !== null, "a reading begins before it gets rows");
+    const { bytes, record } = this.#unsent;
+    const headers = this.#headersOf(record);
+    if (rows === null || this.#options.mayLoseEnd) return this.#send(record, headers, bytes);
+    return this.#send(record, [...headers, { ...this.#header, name: resyncRowsHeader, value: rows }], bytes);
   }
 
   /**

@@ -10,6 +10,7 @@ import { isFields } from "@blumfeld/connect/data";
 import { assert } from "@blumfeld/core/base";
 import { currentSchema, recordNameOf, type Type } from "@blumfeld/iceberg";
 import { operationOf, resyncIdOf } from "../../base/log-position.ts";
+import { announcesEnd, selectsRows } from "../../base/resync-end.ts";
 import type { PositionedRecord } from "../log-order.ts";
 import { type Change, documentKey, isEnvelope } from "../records/change.ts";
 import { isNumber, typeText } from "../records/retypes.ts";
@@ -20,6 +21,8 @@ import { detectSchemaChanges, type ShapeMarks } from "./schema-changes.ts";
 
 /** What a followed topic stores with the table's offsets, under these names. */
 interface OwnMarks extends ShapeMarks {
+  /** The id of the resync whose last row has not come yet. Readers see no commit that has this mark. */
+  readonly reading?: string | undefined;
   /** The fields of the records' key. */
   readonly key?: readonly string[] | undefined;
   /** Whether the table's key is that of the records, and not one that a user has chosen. */
@@ -92,14 +95,32 @@ export class FollowedTopic {
    * Applies one change. Most have the same fields as the one before, and are written at once. Returns a promise only if
    * there is something to wait for. A DataError means that the record changed no row.
    */
-  apply(positioned: PositionedRecord, given: Change, hooks: TaskHooks): Promise<void> | null {
+  apply(positioned: PositionedRecord, change: Change, hooks: TaskHooks): Promise<void> | null {
+    const work = this.#apply(positioned, change, hooks);
+    return positioned.isLastRow ? Promise.resolve(work).then(() => this.#onLastRow(positioned.record)) : work;
+  }
+
+  /** Lets the next commit show the resync's rows. A table that has stopped lacks some, and so keeps its former ones. */
+  #onLastRow(record: SinkRecord): void {
+    if (resyncIdOf(record) === this.#marks.reading && !this.problems.has("stopped"))
+      this.#setReading(undefined, record);
+  }
+
+  #setReading(id: string | undefined, record: SinkRecord): void {
+    this.#updateMarks({ reading: id });
+    const cause = "it keeps its former rows until a resync has ended; if that has failed, read the source again";
+    if (id === undefined) this.problems.remove("reading");
+    else this.problems.add("reading", cause, record);
+  }
+
+  #apply(positioned: PositionedRecord, given: Change, hooks: TaskHooks): Promise<void> | null {
     const { position, record } = positioned;
     if (record.value !== null) this.#lastRecordWithValue = record;
     // A tombstone has no value that would show that it comes from MongoDB. If the topic's earlier records did, its key
     // is read as MongoDB's.
     const isOfDocument = record.value === null && this.#marks.documents !== undefined;
     const change: Change = isOfDocument ? { ...given, kind: "document", key: documentKey(record.key) } : given;
-    if (change.operation === "truncate") return this.#truncate(positioned, change);
+    if (change.operation === "truncate") return this.#truncate(positioned, change, hooks);
     if (this.#order.isTruncated(record, position)) return null;
     // A stopped table takes nothing until a truncate. An empty one that waits for its first row has nothing to delete.
     if (this.problems.has("stopped") || (this.#awaitsFirstRow && change.operation !== "write")) {
@@ -123,7 +144,7 @@ export class FollowedTopic {
    * row of the record's key is out of date. A stopped table takes no changes until a resync. It stops only if the
    * settings say so, and if the record is a Debezium envelope, whose source can be read again.
    */
-  onRefused({ position, record }: PositionedRecord, error: DataError): boolean {
+  onRefused({ isLastRow, position, record }: PositionedRecord, error: DataError): boolean {
     // Debezium's operation "m" is a message that an application has written to the database's log. It changes no row.
     if (operationOf(record.value) === "m") return false;
     const { notices, settings } = this.#context;
@@ -133,6 +154,7 @@ export class FollowedTopic {
     const cause = `the change at offset ${offset} of ${topic}-${partition} was refused, because ${error.message}`;
     this.problems.add(isStopped ? "stopped" : "refused", cause, record);
     this.#order.noteUnapplied(record, position);
+    if (isLastRow) this.#onLastRow(record);
     return isStopped;
   }
 
@@ -408,7 +430,7 @@ export class FollowedTopic {
    * changes is unknown. `gaps` identifies the notices about records that the topic has lost and that the truncate makes
    * obsolete.
    */
-  async #truncate({ gaps = [], position, record }: PositionedRecord, change: Change): Promise<void> {
+  async #truncate({ gaps = [], position, record }: PositionedRecord, change: Change, hooks: TaskHooks): Promise<void> {
     const order = this.#order;
     // Each partition may have a copy of a truncate; only the first is applied.
     if (order.isKnownTruncate(record, position)) {
@@ -425,6 +447,10 @@ export class FollowedTopic {
       );
     const keptKeys = position === null ? [] : order.keysKeptBy(record, position);
     if (keptKeys === null) throw new DataError("a truncation came after later changes of other partitions");
+    // A resync that fails must not hold back the rows of other topics.
+    const isStaged = announcesEnd(record) && this.#assignment.isOnlyTopic() && !selectsRows(this.#context.config);
+    // The rows that readers keep meanwhile include the latest changes.
+    if (isStaged && this.#sink.writer?.hasChanges) await hooks.commit();
     if (this.#sink.hasRows || this.#sink.damage.location !== null) {
       this.#findKeyColumns(change);
       await this.#sink.truncate(keptKeys);
@@ -433,8 +459,9 @@ export class FollowedTopic {
     const isRenewed = resyncIdOf(record) !== null || this.problems.has("stopped");
     order.onTruncated(record, position, keptKeys.length > 0);
     this.problems.onRepaired(gaps);
+    if (keptKeys.length === 0) this.problems.onEmptied();
+    this.#setReading((isStaged && resyncIdOf(record)) || undefined, record);
     if (keptKeys.length > 0) return;
-    this.problems.onEmptied();
     this.#updateMarks({ empty: isRenewed ? "anew" : "truncated", unknown: undefined });
     this.#keyShape = null;
     this.#rowShape = null;

@@ -13,6 +13,7 @@ import { openGaps } from "./repaired-gaps.ts";
 /** The types of problems, each with the kind of its notice. */
 const kinds = {
   stopped: "missing",
+  reading: "missing",
   refused: "missing",
   key: "missing",
   columns: "doubtful",
@@ -40,7 +41,7 @@ const textCharactersMax = 800;
 /**
  * These problems end when their cause does. The others describe past damage, which stays until the table is emptied.
  */
-const endingWithCause: readonly ProblemType[] = ["stopped", "key", "documents"];
+const endingWithCause: readonly ProblemType[] = ["stopped", "reading", "key", "documents"];
 
 export class Problems {
   readonly #context: Context;
@@ -131,7 +132,7 @@ export class Problems {
       const notice = this.#noticeOf(problem);
       const isRaised = notices?.list().some(({ subject, text }) => subject === notice.subject && text === notice.text);
       if (!isRaised) {
-        logger.warn({ table: this.#table, repair: notice.repair }, notice.text);
+        logger[problem === "reading" ? "info" : "warn"]({ table: this.#table, repair: notice.repair }, notice.text);
         await notices?.raise(notice);
       }
       this.#unannounced.delete(problem);
@@ -140,7 +141,7 @@ export class Problems {
 
   /**
    * Withdraws the notices of the problems that are over. Call this when the table has committed these marks. A table
-   * that has stopped raises its notice again if that was dismissed.
+   * that has stopped, or waits for the end of a resync, raises its notice again if that was dismissed.
    */
   async settle(): Promise<void> {
     const { notices } = this.#context;
@@ -151,7 +152,8 @@ export class Problems {
       const isOver = !this.has(problem) && (endingWithCause.includes(problem) || this.#wasEmptied);
       if (isOver && open.has(this.#subjectOf(problem))) await notices?.withdraw(this.#subjectOf(problem));
     }
-    if (notices !== undefined && this.has("stopped")) this.#unannounced.add("stopped");
+    for (const problem of ["stopped", "reading"] as const)
+      if (notices !== undefined && this.has(problem)) this.#unannounced.add(problem);
     await this.announce();
   }
 
