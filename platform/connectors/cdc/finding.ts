@@ -15,6 +15,8 @@ export interface DatabaseFinding {
   readonly keyless?: readonly TableId[];
   /** The tables that a connector would read. A check lists them only for `publishes`. */
   readonly chosen?: readonly TableId[];
+  /** Settings that the connector needs for this database. */
+  readonly sourceOptions?: Readonly<Record<string, string>>;
 }
 
 export interface DatabaseCheckOptions {
@@ -25,6 +27,8 @@ export interface DatabaseCheckOptions {
    * owner for a publication of its own.
    */
   readonly publishes?: boolean;
+  /** With `publishes`: the settings of that connector, such as `publication.name`. */
+  readonly source?: Readonly<Record<string, string>>;
 }
 
 /** Checks whether a database is ready for a connector. Changes nothing. Throws if the database cannot be reached. */

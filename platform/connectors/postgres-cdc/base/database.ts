@@ -44,6 +44,9 @@ const timeouts: SessionSettings = {
   transaction_timeout: "0",
 };
 
+/** Makes a query that sends no rows release its locks when its connection is closed. Not every system has this. */
+const closeDetection: SessionSettings = { client_connection_check_interval: "100" };
+
 /** Sets those of the settings that the server has. */
 async function apply(client: Client, settings: SessionSettings): Promise<void> {
   const rows = Object.entries(settings).map(([name, value]) => `('${name}', '${value}')`);
@@ -103,12 +106,14 @@ export class Database {
       const statements = (this.#config["database.initial.statements"] ?? "").split(/(?<!;);(?!;)/);
       for (const statement of statements)
         if (statement.trim() !== "") await client.query(statement.replaceAll(";;", ";"));
-      const { rows } = await client.query<{ version: string; digits: string }>(
-        "SELECT current_setting('server_version_num') AS version, scale('0'::money::numeric) AS digits",
+      const { rows } = await client.query<{ version: string; digits: string; pid: string; build: string }>(
+        "SELECT current_setting('server_version_num') AS version, scale('0'::money::numeric) AS digits, pg_backend_pid() AS pid, version() AS build",
       );
-      await apply(client, formats);
+      const { build, digits, pid, version } = rows[0]!;
+      // Compiling a query of the catalog takes far longer than running it.
+      await apply(client, { ...formats, jit: "off", ...(build.includes("linux") && closeDetection) });
       await client.query(`SET statement_timeout = ${Number(this.#config["database.query.timeout.ms"] ?? 600_000)}`);
-      return new Session(client, Number(rows[0]!.version), (error) => this.explain(error), Number(rows[0]!.digits));
+      return new Session(client, Number(version), (error) => this.explain(error), Number(digits), pid);
     } catch (error) {
       await client?.end().catch(() => {});
       throw this.explain(error);
@@ -147,10 +152,13 @@ export class Session {
   readonly version: number;
   /** How many digits the currency of the database has after the point. The session prints money as if it had two. */
   readonly moneyDigits: number;
+  /** The id of the server's process for this connection. */
+  readonly pid: string;
   readonly #explain: (error: unknown) => Error;
   readonly #queries = new OneAtATime();
 
-  constructor(client: Client, version: number, explain: (error: unknown) => Error, moneyDigits = 2) {
+  constructor(client: Client, version: number, explain: (error: unknown) => Error, moneyDigits = 2, pid = "0") {
+    this.pid = pid;
     this.client = client;
     this.moneyDigits = moneyDigits;
     this.version = version;

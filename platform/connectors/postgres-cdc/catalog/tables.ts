@@ -58,7 +58,7 @@ const idOf = ({ name, namespace }: TableFacts): TableId => ({ name, namespace })
 export const outlineSql = `'oid', c.oid::int8, 'namespace', n.nspname, 'name', c.relname, 'kind', c.relkind,
   'parent', (SELECT inhparent::int8 FROM pg_catalog.pg_inherits WHERE inhrelid = c.oid AND c.relispartition)`;
 /** Whether the log can name the rows of the table `c`. Otherwise a published table refuses updates and deletes. */
-export const hasIdentitySql = `c.relreplident = 'f' OR EXISTS (SELECT FROM pg_catalog.pg_index i WHERE i.indrelid = c.oid AND i.indimmediate
+export const hasIdentitySql = `c.relreplident = 'f' OR EXISTS (SELECT FROM pg_catalog.pg_index i WHERE i.indrelid = c.oid AND i.indimmediate AND i.indisvalid
   AND (c.relreplident = 'd' AND i.indisprimary OR c.relreplident = 'i' AND i.indisreplident))`;
 export const notBuiltInSql = "n.nspname <> 'information_schema' AND n.nspname NOT LIKE 'pg\\_%'";
 
