@@ -39,17 +39,22 @@ test("a repeatable snapshot gives way as soon as a statement waits", async () =>
   expect(outcome).toEqual(["gave way", 300, 1]);
 });
 
-test("another keeps its locks until it has read no row for ten seconds", async () => {
-  expect(await watched(() => ({}))).toEqual(["its own end", 60_000, 0]);
-  expect(await watched((nowMs) => ({ rowCount: () => Number(nowMs() >= 5000) }))).toEqual(["gave way", 15_000, 1]);
-  const answers = [true];
-  expect(await watched(() => ({ isRepeatable: () => answers.pop() ?? false }))).toEqual(["its own end", 60_000, 0]);
+test("another gives way when statements have waited for half a second in all", async () => {
+  expect(await watched(() => ({}))).toEqual(["gave way", 500, 1]);
+  expect(await watched((nowMs) => ({ isBlocking: async () => nowMs() % 1000 === 0 }))).toEqual(["gave way", 5000, 1]);
+  expect(await watched(() => ({ isBlocking: async () => false }))).toEqual(["its own end", 60_000, 0]);
+});
+
+test("one that is to keep its locks does so until it has read no row for ten seconds", async () => {
+  expect(await watched(() => ({ keepsLocks: true }))).toEqual(["its own end", 60_000, 0]);
+  const stalled = await watched((nowMs) => ({ keepsLocks: true, rowCount: () => Number(nowMs() >= 5000) }));
+  expect(stalled).toEqual(["gave way", 15_000, 1]);
 });
 
 test("a check that fails is logged once and repeated, and a snapshot that stalls meanwhile gives way", async () => {
   const isBlocking = () => Promise.reject(new Error("too many connections"));
   expect(await watched(() => ({ isRepeatable: () => true, isBlocking }))).toEqual(["its own end", 60_100, 1]);
-  expect(await watched(() => ({ rowCount: () => 0, isBlocking }))).toEqual(["gave way", 10_000, 2]);
+  expect(await watched(() => ({ rowCount: () => 0, isBlocking }))).toEqual(["gave way", 10_100, 2]);
   const recovered = await watched((nowMs) => ({
     isRepeatable: () => true,
     isBlocking: async () => (nowMs() === 100 ? isBlocking() : nowMs() > 2100),

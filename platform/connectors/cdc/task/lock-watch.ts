@@ -8,8 +8,10 @@ export interface LockHolder {
   readonly logger: Pick<Logger, "warn">;
   /** Whether a statement waits for one of the snapshot's locks. This must not use the snapshot's connection. */
   isBlocking(): Promise<boolean>;
-  /** Whether beginning again does no harm. Otherwise the snapshot keeps its locks for as long as it reads rows. */
+  /** Whether beginning again does no harm. Otherwise the snapshot gets half a second to finish. */
   isRepeatable(): boolean;
+  /** Set if the user wants the snapshot to keep its locks for as long as it reads rows. */
+  readonly keepsLocks?: boolean;
   rowCount(): number;
   /** Releases the locks by closing the snapshot's connections, which makes the snapshot fail. */
   giveWay(): void;
@@ -18,6 +20,8 @@ export interface LockHolder {
 export class GaveWay extends RetriableError {}
 
 export const lockCheckMs = 100;
+/** How long a statement waits for a snapshot that is not repeatable. */
+const graceMs = 500;
 const failureBackoffMs = 2_000;
 /** A snapshot that has read no row for this long gives way in any case. */
 export const stalledMsMax = 10_000;
@@ -46,7 +50,7 @@ export async function watchingLocks<Result>(holder: LockHolder, snapshot: () => 
 async function untilInTheWay(holder: LockHolder, signal: AbortSignal): Promise<void> {
   let stalledMs = 0;
   let rowCount = holder.rowCount();
-  const mayGiveWay = (): boolean => holder.isRepeatable() || stalledMs >= stalledMsMax;
+  let blockedMs = 0;
   let pauseMs = lockCheckMs;
   const isBlocking = async (): Promise<boolean> => {
     try {
@@ -66,7 +70,11 @@ async function untilInTheWay(holder: LockHolder, signal: AbortSignal): Promise<v
     if (signal.aborted) return;
     stalledMs = holder.rowCount() === rowCount ? stalledMs + pauseMs : 0;
     rowCount = holder.rowCount();
-    // The snapshot may send its first rows while the database is asked.
-    if (mayGiveWay() && (await isBlocking()) && mayGiveWay()) return;
+    const isStalled = stalledMs >= stalledMsMax;
+    if (holder.keepsLocks === true && !isStalled) continue;
+    if (!(await isBlocking())) continue;
+    // The waits add up, or a migration that tries again and again with a short lock timeout would never get through.
+    blockedMs += lockCheckMs;
+    if (holder.isRepeatable() || isStalled || blockedMs >= graceMs) return;
   }
 }
