@@ -16,6 +16,7 @@ import {
   tableText,
 } from "../cdc/index.ts";
 import { Database, endClient, type Session } from "./base/database.ts";
+import { FollowedHistory, type History } from "./base/history.ts";
 import { readPosition, type StoredPosition, snapshotOffset } from "./base/position.ts";
 import { isFiltered, isOn, publicationOf, valueModes } from "./base/settings.ts";
 import { TypeCatalog } from "./base/type-catalog.ts";
@@ -23,7 +24,9 @@ import { KnownKeys } from "./catalog/known-keys.ts";
 import { chooseTables } from "./catalog/partitions.ts";
 import { type Publication, readPublication } from "./catalog/publication.ts";
 import { TableCatalog, type TableFacts } from "./catalog/tables.ts";
+import { findFork } from "./reading/find-fork.ts";
 import { followLog } from "./reading/follow-log.ts";
+import { keptLogReport, SlotOverflow } from "./reading/kept-log.ts";
 import { lockAllOrNone } from "./reading/locks.ts";
 import { Outbox } from "./reading/outbox.ts";
 import { tableRecordsOf } from "./reading/read-again.ts";
@@ -43,7 +46,7 @@ import { readFirst } from "./reading/snapshots.ts";
 import { PostgresSource } from "./reading/source.ts";
 import { lossOf, type StartPlan, startPlan } from "./reading/start-plan.ts";
 import { TableWatch } from "./reading/table-watch.ts";
-import { Upkeep } from "./reading/upkeep.ts";
+import { slotCheckMs, Upkeep } from "./reading/upkeep.ts";
 
 export interface PostgresReaderOptions {
   readonly config: Config;
@@ -70,6 +73,9 @@ export class PostgresReader implements ChangeReader {
   #session: Session | null = null;
   #replication: Client | null = null;
   #upkeep: Upkeep | null = null;
+  #history: FollowedHistory | null = null;
+  /** What was last seen of the slot while there was no upkeep. */
+  #slotFacts: SlotFacts | null = null;
   /** Whether a run of this task has got past its snapshot. Later runs only connect again, so `snapshot.mode=always` takes no further snapshot. */
   #hasStarted = false;
   /** When the connector began to create the replication slot; null while it is not creating one. */
@@ -82,12 +88,38 @@ export class PostgresReader implements ChangeReader {
   }
 
   async run(run: ReaderRun): Promise<void> {
+    const timer = setInterval(() => void this.#measureSlot(), slotCheckMs);
     try {
       await this.#disconnect();
       await this.#run(run);
     } catch (error) {
       await this.#disconnect();
+      if (error instanceof SlotOverflow) {
+        await this.#withSession((session) => this.#dropSlot(session));
+        this.#options.logger.warn({}, error.message);
+      }
       throw this.#database.explain(error);
+    } finally {
+      clearInterval(timer);
+    }
+  }
+
+  /** The slot also keeps log during the first snapshot, which may occupy the run's own connection for hours. */
+  async #measureSlot(): Promise<void> {
+    if (this.#upkeep !== null || this.#replication === null) return;
+    try {
+      this.#slotFacts = await this.#withSession((session) => slotFacts(session, this.#slot));
+    } catch (error) {
+      this.#options.logger.warn({ err: error }, "the log that the slot keeps cannot be measured");
+    }
+  }
+
+  async #withSession<Result>(work: (session: Session) => Promise<Result>): Promise<Result> {
+    const session = await this.#database.connect();
+    try {
+      return await work(session);
+    } finally {
+      await session.close();
     }
   }
 
@@ -125,8 +157,9 @@ export class PostgresReader implements ChangeReader {
     // The slot's facts were read after the tables, so they tell a place in the log at which the tables had these keys.
     running.catalog.keys.expect((slot?.confirmedLsn ?? 0n) + BigInt(slot?.lagBytes ?? 0), tables);
     run.connected();
-    const created = await this.#prepareSlot(running, plan, slot);
+    const created = await this.#prepareSlot(running, plan);
     if (plan.reads === "nothing") return;
+    if (plan.history !== null) this.#follow(running, plan.history, created);
 
     let from: StoredPosition | null = stored;
     if (plan.reads === "snapshot") {
@@ -142,7 +175,7 @@ export class PostgresReader implements ChangeReader {
     } else {
       const start = created?.lsn ?? slot?.confirmedLsn ?? 0n;
       const fresh = snapshotOffset({ lsn: start, timeUs: 0n, txId: null, visible: null }, true);
-      const offset = plan.loss === null ? (run.from ?? fresh) : fresh;
+      const offset = { ...(plan.loss === null ? (run.from ?? fresh) : fresh), ...this.#history?.position() };
       if (plan.loss !== null) from = null;
       await watch.check();
       records.startAt(offset);
@@ -155,6 +188,7 @@ export class PostgresReader implements ChangeReader {
       running,
       watch,
       replication: this.#replication!,
+      history: this.#history!,
       from,
       offset: run.from,
       onStream: (stream, changes) => {
@@ -167,21 +201,39 @@ export class PostgresReader implements ChangeReader {
 
   /** Decides how the run begins, and reports it for each table if the log after the stored offset is gone. */
   async #plan(
-    { config, resyncs }: Running,
+    running: Running,
     watch: TableWatch,
     stored: StoredPosition | null,
     slot: SlotFacts | null,
-  ): Promise<StartPlan & { readonly loss: string | null }> {
-    const loss = stored === null || stored.isUnfinished ? null : lossOf(config, slot, stored);
+  ): Promise<StartPlan & { readonly loss: string | null; readonly history: History | null }> {
+    const { config, resyncs } = running;
+    const facts = { config, stored, slot, hasStarted: this.#hasStarted };
+    // Whether the slot is used at all does not depend on a loss, at which this plan does not fail.
+    const usual = startPlan({ ...facts, isAutomatic: true });
+    if (usual.slot !== "none" && slot?.isActive === true)
+      throw new RetriableError(
+        `the slot ${this.#slot} is in use: another connector reads from it, or an earlier run has not ended yet. Each connector needs its own slot.name`,
+      );
+    const { fork = null, history = null } = usual.isFollowed ? await findFork(running, stored, slot) : {};
+    const loss = fork ?? (stored === null || stored.isUnfinished ? null : lossOf(config, slot, stored));
     let plan: StartPlan;
     try {
-      plan = startPlan({ config, stored, slot, hasStarted: this.#hasStarted, isAutomatic: resyncs.isAutomatic });
+      plan = startPlan({ ...facts, fork, isAutomatic: resyncs.isAutomatic });
     } catch (error) {
       if (loss !== null) await watch.onLogLost(`${loss}. The connector continues with blumfeld.resync.mode=auto`);
       throw error;
     }
     if (loss !== null && plan.isFollowed) await watch.onLogLost(loss);
-    return { ...plan, loss };
+    return { ...plan, loss, history };
+  }
+
+  /** Makes the run's records and offsets name their history. */
+  #follow({ records, source }: Running, history: History, created: CreatedSlot | null): void {
+    const lastCommit = created === null ? history.lastCommit : { lsn: created.lsn, timeUs: null };
+    const followed = new FollowedHistory({ ...history, lastCommit }, created?.lsn ?? 0n);
+    this.#history = followed;
+    source.block.epoch = history.epoch;
+    records.positions.push(() => followed.position());
   }
 
   async #connect(run: ReaderRun): Promise<Running> {
@@ -252,16 +304,8 @@ export class PostgresReader implements ChangeReader {
     }
   }
 
-  async #prepareSlot(
-    { session, signal }: Running,
-    plan: StartPlan,
-    slot: SlotFacts | null,
-  ): Promise<CreatedSlot | null> {
+  async #prepareSlot({ session, signal }: Running, plan: StartPlan): Promise<CreatedSlot | null> {
     if (plan.slot === "none") return null;
-    if (slot?.isActive === true)
-      throw new RetriableError(
-        `the slot ${this.#slot} is in use: another connector reads from it, or an earlier run has not ended yet. Each connector needs its own slot.name`,
-      );
     if (plan.slot === "replace") await session.query("SELECT pg_drop_replication_slot($1)", [this.#slot]);
     const replication = await this.#database.connectForReplication();
     this.#replication = replication;
@@ -285,7 +329,8 @@ export class PostgresReader implements ChangeReader {
   }
 
   onStored(offset: Position): void {
-    this.#upkeep?.onStored(offset);
+    const lsn = this.#history?.confirmableLsn(offset) ?? null;
+    if (lsn !== null) this.#upkeep?.onStored(lsn);
   }
 
   report(): TaskReport {
@@ -293,18 +338,14 @@ export class PostgresReader implements ChangeReader {
     const notice = isHeld
       ? "The replication slot can begin only when all transactions that are open in the database now have ended. pg_stat_activity shows them."
       : null;
-    return this.#upkeep?.report() ?? { notice, measures: [] };
+    const kept = this.#upkeep?.report() ?? keptLogReport(this.#slot, this.#slotFacts);
+    return { ...kept, notice: notice ?? kept.notice };
   }
 
   async close(): Promise<void> {
     await this.#disconnect();
     if (this.#options.isDryRun === true || !isOn(this.#options.config, "slot.drop.on.stop")) return;
-    const session = await this.#database.connect();
-    try {
-      await this.#dropSlot(session);
-    } finally {
-      await session.close();
-    }
+    await this.#withSession((session) => this.#dropSlot(session));
   }
 
   /** Drops the replication slot. It may still be in use for a moment, until the server notices that the connection is closed, so there are several attempts. */
@@ -322,6 +363,7 @@ export class PostgresReader implements ChangeReader {
     const session = this.#session;
     const replication = this.#replication;
     this.#upkeep = null;
+    this.#slotFacts = null;
     this.#session = null;
     this.#replication = null;
     await Promise.all([session?.close(), replication === null ? null : endClient(replication)]);

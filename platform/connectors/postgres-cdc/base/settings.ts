@@ -121,6 +121,11 @@ export const postgresSettings = definePluginSettings({
     "Whether the slot is copied to standby servers, so that the connector can resume after a failover (PostgreSQL 17).",
     replication("Enable failover slots"),
   ),
+  "blumfeld.slot.kept.bytes.max": pluginSetting(
+    long(0, medium, atLeast(0)),
+    "If the database keeps more bytes of its log than this for the slot, the connector drops the slot, and has to read all tables again. 0 means no bound.",
+    replication("Most log that the slot may keep"),
+  ),
   "slot.stream.params": pluginSetting(
     string(null, low),
     "Further options for pgoutput, as NAME=VALUE with semicolons between them.",

@@ -18,6 +18,7 @@ import {
   unavailable,
   windowMarks,
 } from "../../cdc/index.ts";
+import type { FollowedHistory } from "../base/history.ts";
 import { type LogPlace, logOffset, type StoredPosition } from "../base/position.ts";
 import { isBefore, type VisibleTransactions } from "../base/visible-transactions.ts";
 import type { TableCatalog } from "../catalog/tables.ts";
@@ -59,6 +60,7 @@ export interface ChangeStreamOptions {
   readonly fetch: (wanted: WantedValues) => Promise<void>;
   /** Where the last run has stopped; null to begin where the replication slot does. */
   readonly from: StoredPosition | null;
+  readonly history?: FollowedHistory;
   /** Called with the place of each commit, before the changes of its transaction. */
   readonly onReached?: (lsn: bigint) => void;
   /** Called when the log announces a table, unless the snapshot has seen the transaction. The next message waits. */
@@ -211,6 +213,7 @@ export class ChangeStream {
     if (this.#visible?.isOver(finalLsn) === true) this.#visible = null;
     const isSkipped = this.#visible?.has(xid, finalLsn) ?? false;
     this.#transaction = { xid, finalLsn, timeUs, isSkipped, origin: null };
+    this.#options.history?.onCommit(finalLsn, timeUs);
     this.#options.onReached?.(finalLsn);
     this.#timeUs = timeUs;
     this.#lastLsn = -1n;

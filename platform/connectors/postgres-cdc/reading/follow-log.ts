@@ -15,6 +15,7 @@ import {
   tableText,
   textsOf,
 } from "../../cdc/index.ts";
+import type { FollowedHistory } from "../base/history.ts";
 import { lsnText } from "../base/lsn.ts";
 import type { StoredPosition } from "../base/position.ts";
 import { isOn, publicationOf } from "../base/settings.ts";
@@ -40,6 +41,7 @@ export interface Following {
    * the log.
    */
   readonly replication: Client;
+  readonly history: FollowedHistory;
   readonly from: StoredPosition | null;
   /** The stored offset, which may have the state of an unfinished incremental snapshot. */
   readonly offset: Position | null;
@@ -50,7 +52,8 @@ export interface Following {
 const tickMs = 1000;
 
 /** Follows the write-ahead log. Resolves when `running.signal` aborts. */
-export async function followLog({ from, offset, onStream, replication, running, watch }: Following): Promise<void> {
+export async function followLog(following: Following): Promise<void> {
+  const { from, history, offset, onStream, replication, running, watch } = following;
   const { config, logger, signal } = running;
   let fail: (error: unknown) => void = () => {};
   const failed = new Promise<never>((_, reject) => {
@@ -67,6 +70,7 @@ export async function followLog({ from, offset, onStream, replication, running, 
     snapshot,
     commits,
     from,
+    history,
     onReached: (lsn) => {
       running.catalog.keys.onReached(lsn);
       marks.onReached(lsn);
@@ -79,10 +83,10 @@ export async function followLog({ from, offset, onStream, replication, running, 
   });
   const stream = new ReplicationStream(replication, (bytes, start, lsn) => changes.onMessage(bytes, start, lsn));
   const slot = config["slot.name"] ?? "debezium";
-  const start = lsnText(from?.commitLsn ?? 0n);
+  const startLsn = from?.commitLsn ?? 0n;
   await commits.begin();
-  logger.info({ slot, lsn: start }, "the connector reads the log");
-  const streaming = stream.run(`START_REPLICATION SLOT ${quoted(slot)} LOGICAL ${start} (${streamOptions(running)})`);
+  logger.info({ slot, lsn: lsnText(startLsn) }, "the connector reads the log");
+  const streaming = stream.run(startCommand(running, startLsn));
   const work = onStream(stream, changes);
   if (offset !== null) snapshot.restore(offset);
   running.resyncs.attach({
@@ -161,7 +165,13 @@ function incrementalSnapshot(
   return snapshot;
 }
 
-function streamOptions({ config, session }: Running): string {
+/** The command that makes the slot send the commits from `lsn` on. */
+export function startCommand(running: Running, lsn: bigint): string {
+  const slot = quoted(running.config["slot.name"] ?? "debezium");
+  return `START_REPLICATION SLOT ${slot} LOGICAL ${lsnText(lsn)} (${streamOptions(running)})`;
+}
+
+export function streamOptions({ config, session }: Running): string {
   const publication = quoted(publicationOf(config));
   const options = [
     "proto_version '1'",

@@ -1,5 +1,6 @@
 // Decides whether a run begins with a snapshot or continues in the write-ahead log, and whether the replication slot can still be used. Does no I/O.
 import type { Config } from "@blumfeld/connect";
+import { reachedLsn } from "../base/history.ts";
 import { lsnText } from "../base/lsn.ts";
 import type { StoredPosition } from "../base/position.ts";
 import { isOn } from "../base/settings.ts";
@@ -20,10 +21,19 @@ export interface StartFacts {
   readonly hasStarted: boolean;
   /** Whether the connector reads tables again by itself (`blumfeld.resync.mode=auto`). */
   readonly isAutomatic?: boolean;
+  /** Why the stored position is not in the server's history, if it is not. */
+  readonly fork?: string | null;
 }
 
 /** Decides how the run begins. If changes would be lost, throws an error that says what to do. */
-export function startPlan({ config, hasStarted, isAutomatic = false, slot, stored }: StartFacts): StartPlan {
+export function startPlan({
+  config,
+  fork = null,
+  hasStarted,
+  isAutomatic = false,
+  slot,
+  stored,
+}: StartFacts): StartPlan {
   const mode = (config["snapshot.mode"] ?? "initial").trim().toLowerCase();
   const name = config["slot.name"] ?? "debezium";
   const isConfigured = mode === "configuration_based";
@@ -33,14 +43,14 @@ export function startPlan({ config, hasStarted, isAutomatic = false, slot, store
   if (slot !== null) checkSlot(slot, name, config["database.dbname"] ?? "postgres");
 
   const isNew = stored === null || stored.isUnfinished;
-  const created: StartPlan["slot"] = slot === null ? "create" : slot.isLost ? "replace" : "keep";
+  const created: StartPlan["slot"] = slot === null ? "create" : slot.isLost || fork !== null ? "replace" : "keep";
   const slotFor = isFollowed || slot !== null ? created : "none";
   if ((mode === "always" && !hasStarted) || (isNew && readsRows))
     return { reads: "snapshot", isFollowed, slot: slotFor };
   if (!isFollowed) return { reads: "nothing", isFollowed, slot: "none" };
   if (isNew) return { reads: "log", isFollowed, slot: created };
 
-  const loss = lossOf(config, slot, stored);
+  const loss = fork ?? lossOf(config, slot, stored);
   if (loss === null) return { reads: "log", isFollowed, slot: "keep" };
   const renewed = { isFollowed, slot: slot === null ? "create" : "replace" } as const;
   if (isAutomatic) return { reads: "log", ...renewed };
@@ -62,14 +72,15 @@ function checkSlot({ database, plugin }: SlotFacts, name: string, wanted: string
     );
 }
 
+export const isSlotTrusted = (config: Config): boolean =>
+  /^\s*trust_(slot|greater)/i.test(config["offset.mismatch.strategy"] ?? "");
+
 /** Why the replication slot no longer has all changes after the stored offset. Null if it has them. */
 export function lossOf(config: Config, slot: SlotFacts | null, stored: StoredPosition): string | null {
   const name = config["slot.name"] ?? "debezium";
-  const isSlotTrusted = /^\s*trust_(slot|greater)/i.test(config["offset.mismatch.strategy"] ?? "");
   if (slot === null) return `the replication slot ${name} is gone`;
   if (slot.isLost) return `the database has removed log that the slot ${name} still needed (max_slot_wal_keep_size)`;
-  const { commitLsn, lsn } = stored;
-  const reached = commitLsn !== null && commitLsn > lsn ? commitLsn : lsn;
-  if (isSlotTrusted || slot.confirmedLsn === null || slot.confirmedLsn <= reached) return null;
+  const reached = reachedLsn(stored);
+  if (isSlotTrusted(config) || slot.confirmedLsn === null || slot.confirmedLsn <= reached) return null;
   return `the slot ${name} begins at ${lsnText(slot.confirmedLsn)}, and the connector has read up to ${lsnText(reached)}: another program has moved the slot or made a new one`;
 }

@@ -1,6 +1,6 @@
 // The regular work of a run that follows the write-ahead log: tells the database that the connector is alive, stores how far the log is read even if no table
 // changes, and watches the replication slot.
-import type { Position, TaskReport } from "@blumfeld/connect";
+import type { TaskReport } from "@blumfeld/connect";
 import { housekeepingMs } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
 import { heartbeatRecord, positionRecord } from "../../cdc/index.ts";
@@ -8,19 +8,17 @@ import { isConfirmed } from "../base/settings.ts";
 import type { ReplicationStream } from "../replication/replication-stream.ts";
 import type { ChangeStream } from "./change-stream.ts";
 import { CheckPace } from "./check-pace.ts";
+import { checkKeptLog, keptLogReport } from "./kept-log.ts";
 import { Outbox } from "./outbox.ts";
 import type { Running } from "./running.ts";
 import { noticeSetup } from "./setup-notices.ts";
 import { type SlotFacts, slotFacts } from "./slot.ts";
 import type { TableWatch } from "./table-watch.ts";
 
-const slotCheckMs = 30_000;
+export const slotCheckMs = 30_000;
 const tablesCheckMs = 3000;
 const setupCheckMs = 10_000;
 const outboxCheckMs = 5000;
-const gibibyte = 1024 ** 3;
-/** If the server keeps more log than this for the replication slot, the task's status says so. */
-const keptBytesNoticed = gibibyte;
 /**
  * If at least this many records wait in the queue, as in a paused connector, no heartbeats are added, and no other records that only store how far the
  * connector has read the server's log.
@@ -80,6 +78,7 @@ export class Upkeep {
         await this.#place();
       if (this.#isDue("slot", housekeepingMs(systemTimers, slotCheckMs)))
         this.#slotFacts = await slotFacts(session, this.#slot);
+      checkKeptLog(config, this.#slot, this.#slotFacts);
       await this.#checkIfDue("tables", () => this.#checkTables());
       // The tables come first, or a new one would be reported as missing from a publication that it is about to join.
       await this.#checkIfDue("setup", () => this.#checkTables().then(() => noticeSetup(this.#running)));
@@ -142,31 +141,13 @@ export class Upkeep {
     this.#placedLsn = lsn;
   }
 
-  /** Called when Kafka has stored this offset and all records up to it. */
-  onStored(offset: Position): void {
-    const commitLsn = offset.lsn_commit;
-    if (typeof commitLsn !== "bigint" && typeof commitLsn !== "number") return;
-    this.#storedLsn = BigInt(commitLsn);
+  /** Called when Kafka has stored all commits before this LSN. */
+  onStored(commitLsn: bigint): void {
+    this.#storedLsn = commitLsn;
     if (this.#isConfirmed) this.#stream.confirm(this.#storedLsn);
   }
 
   report(): TaskReport {
-    const facts = this.#slotFacts;
-    if (facts === null) return { notice: null, measures: [] };
-    const labels = { slot: this.#slot };
-    const { keptBytes, lagBytes } = facts;
-    const kept = `${(keptBytes / gibibyte).toFixed(1)} GiB`;
-    const lagText = "Log that the connector has not confirmed to the database, in bytes.";
-    const keptText = "Log that the database keeps for the connector's slot, in bytes.";
-    return {
-      notice:
-        keptBytes < keptBytesNoticed
-          ? null
-          : `The database keeps ${kept} of its log for the slot ${this.#slot}, until Kafka has the records. If this grows, see whether a transaction is open for long, or whether Kafka or this task is slow.`,
-      measures: [
-        { name: "blumfeld_cdc_slot_lag_bytes", help: lagText, value: lagBytes, labels },
-        { name: "blumfeld_cdc_slot_kept_bytes", help: keptText, value: keptBytes, labels },
-      ],
-    };
+    return keptLogReport(this.#slot, this.#slotFacts);
   }
 }
