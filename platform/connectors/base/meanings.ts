@@ -24,6 +24,9 @@ export interface Meaning {
   readonly unitNanos: bigint | null;
 }
 
+/** The name of the schema of a decimal that is sent as a string, because its change has NaN or an infinity in it. */
+export const decimalTextName = "blumfeld.DecimalText";
+
 export const dayNanos = 86_400_000_000_000n;
 const milli = 1_000_000n;
 const micro = 1000n;

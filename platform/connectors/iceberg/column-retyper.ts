@@ -11,6 +11,7 @@ import {
   type TableMetadata,
   type Type,
 } from "@blumfeld/iceberg";
+import { fittedMemberTypes, fittingConverter } from "./records/fitted-types.ts";
 import { isPinned, retypedSchema } from "./records/new-schemas.ts";
 import {
   commonType,
@@ -51,6 +52,19 @@ export class ColumnRetyper {
   /** Call this after a truncate. The rows that could not be converted may be gone, so retyping is worth another try. */
   forgetFailures(): void {
     this.#failedAttempts.clear();
+  }
+
+  /**
+   * Gives the columns of numbers and times types that hold both this value and the stored ones. `tableNow` returns the
+   * table as it is after each rewrite.
+   */
+  async fitTo(tableNow: () => RetypedTable, data: SchemaAndValue): Promise<void> {
+    const table = tableNow();
+    for (const column of currentSchema(table.metadata).fields)
+      for (const type of fittedMemberTypes(column.type, recordNameOf(column), data.schema, [data.value])) {
+        const isRetyped = await this.retype(table, column, type, { isFitting: true });
+        if (isRetyped) return this.fitTo(tableNow, data);
+      }
   }
 
   /**
@@ -107,9 +121,15 @@ export class ColumnRetyper {
 
   /**
    * Gives a column another type, and converts its values in all rows. With `onlyIfNull`, it does so only if the column
-   * has nothing but nulls where the two types differ. Resolves with false if the column stays as it is.
+   * has nothing but nulls where the two types differ. `isFitting` says that the type is one of `fittedTypes`, so that
+   * the database has converted nothing. Resolves with false if the column stays as it is.
    */
-  async retype(table: RetypedTable, column: Field, type: Type, { onlyIfNull = false } = {}): Promise<boolean> {
+  async retype(
+    table: RetypedTable,
+    column: Field,
+    type: Type,
+    { isFitting = false, onlyIfNull = false } = {},
+  ): Promise<boolean> {
     const attempt = `${column.id} ${typeText(type)}`;
     const isKey = [column, ...allFields(column.type)].some(({ id }) => table.keyIds.includes(id));
     const areBothPrimitive = typeof column.type === "string" && typeof type === "string";
@@ -118,7 +138,8 @@ export class ColumnRetyper {
     if (this.#failedAttempts.has(attempt) || isPinned(table.metadata, column)) return false;
     if (isKey && !(table.mayChangeKey && canBeKey)) return false;
     // Except between numbers, the source's database may have converted the values differently, so the caller is told.
-    if (!onlyIfNull && !(isNumber(column.type) && isNumber(type))) table.onGuess(column.name, column.type, type);
+    if (!onlyIfNull && !isFitting && !(isNumber(column.type) && isNumber(type)))
+      table.onGuess(column.name, column.type, type);
     let wasRetypedByOther = false;
     const isDone = await table.reshape((metadata) => {
       const { fields } = currentSchema(metadata);
@@ -129,7 +150,9 @@ export class ColumnRetyper {
       wasRetypedByOther = current === undefined;
       if (current === undefined) return null;
       const schema = retypedSchema(metadata, column.id, type);
-      const convert = storedConverter(current.type, schema.fields[at]!);
+      const convert = isFitting
+        ? fittingConverter(column.type, type)
+        : storedConverter(current.type, schema.fields[at]!);
       const hasOnlyNulls = nullsTest(current.type, type);
       return {
         schema,

@@ -47,6 +47,9 @@ export const sinkSettings = definePluginSettings({
   "iceberg.tables.database-types-enabled": flag(
     "Debezium's dates, times and UUIDs get columns of these types, and not numbers and strings as in Apache's sink.",
   ),
+  "iceberg.tables.fitted-types-enabled": flag(
+    "With database types and schema evolution, a decimal without a scale or with more than 38 digits gets a decimal column, whose scale follows its values.",
+  ),
   "iceberg.tables.json-types-enabled": flag(
     "Without a schema, ISO 8601 strings get columns for dates and times, a fraction makes a column of integers a `double`, and an empty list gets a column.",
   ),

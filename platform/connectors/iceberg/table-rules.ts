@@ -14,11 +14,16 @@ export function tableRules(table: string, { logger, settings }: Context): TableR
   const warned = new Set<string>();
   const isEvolving = settings.get("iceberg.tables.evolve-schema-enabled");
   const hasJsonTypes = settings.get("iceberg.tables.json-types-enabled");
+  const hasDatabaseTypes = settings.get("iceberg.tables.database-types-enabled");
+  const mayFit = isEvolving && hasDatabaseTypes;
+  const narrowsDecimals = mayFit && settings.get("iceberg.tables.fitted-types-enabled");
   return {
     nameKey: settings.get("iceberg.tables.schema-case-insensitive") ? (one) => one.toLowerCase() : (one) => one,
     isEvolving,
     isAllOptional: settings.get("iceberg.tables.schema-force-optional"),
-    hasDatabaseTypes: settings.get("iceberg.tables.database-types-enabled"),
+    hasDatabaseTypes,
+    narrowsDecimals,
+    isFitting: narrowsDecimals || (mayFit && settings.get("iceberg.tables.follow-source-enabled")),
     hasIsoTimes: hasJsonTypes,
     // An empty list is stored as a list of strings. That is a guess, and only schema evolution can correct it later.
     keepsEmptyLists: hasJsonTypes && isEvolving,

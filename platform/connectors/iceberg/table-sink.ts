@@ -430,8 +430,9 @@ export class TableSink {
 
   /**
    * Tries a change again that did not fit, after giving columns other types where the settings allow that. Otherwise it
-   * throws `error` again. There are three reasons to try:
+   * throws `error` again. There are four reasons to try:
    *
+   * - A column of numbers or times may be fitted to its values.
    * - A column may be widened, or as a last resort become a string.
    * - A list column that has had only empty lists, and was taken for strings, may get the type of its first element.
    * - A late change, from before others that were applied already, may have the columns' former types.
@@ -443,7 +444,9 @@ export class TableSink {
     const mayUseStrings = this.#mayFallBackToStrings(change);
     const mayWiden = mayUseStrings || (kind === "plain" && settings.get("iceberg.tables.json-types-enabled"));
     const mayTypeEmptyLists = this.rules.keepsEmptyLists === true && schema === null;
-    if (!mayWiden && !mayTypeEmptyLists && !handling.isLate) throw error;
+    const mayFit = this.rules.isFitting === true && this.isOwn;
+    if (!mayFit && !mayWiden && !mayTypeEmptyLists && !handling.isLate) throw error;
+    if (mayFit) await this.#retyper.fitTo(() => this.#viewForRetyper(change, hooks), change);
     // A list of strings is a guess only in a table that the sink has created. In any other, a person has chosen that
     // type.
     if (mayTypeEmptyLists && this.isOwn)

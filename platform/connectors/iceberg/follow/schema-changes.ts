@@ -4,6 +4,7 @@ import { currentSchema, type Field, recordNameOf, type TableMetadata, type Type,
 import { meaningOf } from "../../base/meanings.ts";
 import type { Change } from "../records/change.ts";
 import { typeOfSchema } from "../records/column-types.ts";
+import { mayBeFitted } from "../records/fitted-types.ts";
 import { typeText } from "../records/retypes.ts";
 import type { TableRules } from "../records/table-rows.ts";
 
@@ -57,11 +58,13 @@ interface RowField {
  * `mayBeFilled` says that adding such a column may have given the database's older rows a value, as it does for a
  * required column or one with a default. `text` is the type as a string, such as `long (io.debezium.time.MicroTime)`.
  */
-function fieldsOf({ schema, value }: Change, rules: TableRules): RowField[] {
+function fieldsOf({ schema, value }: Change, columns: Comparison["columns"], rules: TableRules): RowField[] {
   if (schema === null)
     return Object.keys(value as object).map((name) => ({ name, type: null, text: null, mayBeFilled: true }));
   return (schema.fields ?? []).map(({ name, schema: inner }) => {
-    const type = typeOfSchema(inner, rules);
+    const stored = columns.get(rules.nameKey(name))?.type;
+    const isFitted = rules.isFitting && stored !== undefined && mayBeFitted(stored, inner);
+    const type = isFitted ? stored : typeOfSchema(inner, rules);
     // A time that is stored as a number may change its unit and keep its type.
     const unit = (type === "int" || type === "long") && meaningOf(inner) !== null ? ` (${inner.name})` : "";
     const mayBeFilled = !inner.isOptional || (inner.defaultValue ?? null) !== null;
@@ -104,7 +107,7 @@ function comparisonOf(
 ): Comparison {
   const { isEvolving, nameKey } = rules;
   const columns = new Map(currentSchema(metadata).fields.map((column) => [nameKey(recordNameOf(column)), column]));
-  const fields = new Map(fieldsOf(change, rules).map((field) => [nameKey(field.name), field]));
+  const fields = new Map(fieldsOf(change, columns, rules).map((field) => [nameKey(field.name), field]));
   const earlierDifferences = new Map(Object.entries(odd));
   const isKnown = (key: string): boolean => {
     if (earlierDifferences.has(key)) return true;

@@ -5,6 +5,7 @@ import { fieldOf, isFields, isLogical } from "@blumfeld/connect/data";
 import { type Field, nestedType, type Type } from "@blumfeld/iceberg/format";
 import { meaningOf } from "../../base/meanings.ts";
 import { readIsoNanos } from "../../base/nanos.ts";
+import { isDecimal } from "./primitives.ts";
 
 /** For values without a schema. */
 export interface InferenceRules {
@@ -17,6 +18,8 @@ export interface InferenceRules {
 export interface TypeRules extends InferenceRules {
   readonly isAllOptional: boolean;
   readonly hasDatabaseTypes: boolean;
+  /** Whether a decimal that may have more digits than Iceberg's begins as a decimal of at most `usualScale`. */
+  readonly narrowsDecimals?: boolean;
 }
 
 const depthMax = 32;
@@ -44,8 +47,19 @@ const databaseTypes: Readonly<Record<string, string>> = {
   variableDecimal: "string",
 };
 
+export const decimalDigitsMax = 38;
+/** Leaves 20 digits before the point, which hold every integer of 64 bits. */
+export const usualScale = 18;
+
+/** Whether the schema of a decimal allows values that no single decimal of Iceberg holds. */
+export function isWideDecimal({ name, parameters }: Schema): boolean {
+  const precision = Number(parameters?.["connect.decimal.precision"]);
+  return name !== logicalNames.decimal || precision === 0 || precision > decimalDigitsMax;
+}
+
 /** Iceberg's decimals have at most 38 digits, so a number with a larger scale is stored as a string. */
-const decimalType = (scale: number): string => (scale > 38 ? "string" : `decimal(38, ${Math.max(0, scale)})`);
+export const decimalType = (scale: number): string =>
+  scale > decimalDigitsMax ? "string" : `decimal(${decimalDigitsMax}, ${Math.max(0, scale)})`;
 /** A list with the one field, or an empty list if its type is unknown. */
 const fieldIfTyped = (name: string, type: Type | null, required = false): Field[] =>
   type === null ? [] : [{ id: 0, name, required, type }];
@@ -69,6 +83,8 @@ function checkDepth(depth: number): void {
  */
 export function typeOfSchema(schema: Schema, rules: TypeRules, depth = 0): Type | null {
   checkDepth(depth);
+  if (rules.narrowsDecimals && isDecimal(schema) && isWideDecimal(schema))
+    return decimalType(Math.min(usualScale, Number(schema.parameters?.scale ?? usualScale)));
   // `meaning` says what one of Debezium's logical types stands for, such as a day or a timestamp, and in which unit.
   const meaning = rules.hasDatabaseTypes ? meaningOf(schema) : null;
   // Iceberg's format version 2 has no type for nanoseconds, so such a time stays a plain number.

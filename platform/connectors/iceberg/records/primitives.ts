@@ -4,12 +4,33 @@ import { Decimal, logicalNames, type Schema } from "@blumfeld/connect";
 import { jsonWriter, plainToJson } from "@blumfeld/connect/data";
 import { decimalParts, javaDoubleText, javaFloatText } from "@blumfeld/core/java";
 import { kindOf, parametersOf } from "@blumfeld/iceberg/format";
-import { dayNanos, meaningOf } from "../../base/meanings.ts";
+import { dayNanos, decimalTextName, meaningOf } from "../../base/meanings.ts";
 import { infinityOf, readIsoNanos } from "../../base/nanos.ts";
 
 type Convert = (value: unknown) => unknown;
 
 const digitsMax = 400;
+
+export const isDecimal = (schema: Schema): boolean =>
+  schema.name === logicalNames.decimal ||
+  schema.name === decimalTextName ||
+  meaningOf(schema)?.kind === "variableDecimal";
+
+/** Writes a time as databases do, also a negative one and one beyond a day: `24:00:00`, `-838:59:59.5`. */
+export function clockText(micros: bigint): string {
+  if (micros < 0n) return `-${clockText(-micros)}`;
+  const seconds = micros / 1_000_000n;
+  const parts = [seconds / 3600n, (seconds / 60n) % 60n, seconds % 60n];
+  const fraction = `.${String(micros % 1_000_000n).padStart(6, "0")}`.replace(/\.?0*$/, "");
+  return parts.map((part) => String(part).padStart(2, "0")).join(":") + fraction;
+}
+
+/** Returns the converter of a database's time for a column of strings. Null unless the schema has a time as a number. */
+export function clockConverter(schema: Schema | null): Convert | null {
+  const { kind, unitNanos } = meaningOf(schema) ?? {};
+  if (kind !== "time" || !unitNanos || unitNanos < 1000n) return null;
+  return (value) => clockText((BigInt(value as number | bigint) * unitNanos) / 1000n);
+}
 
 /** A number, a bigint or a string of digits as a Decimal. Undefined for other values. */
 function decimalOf(value: unknown): Decimal | undefined {
@@ -177,7 +198,7 @@ export function primitiveConverter(type: string, schema: Schema | null): Convert
  * string column may be the only one that holds them exactly.
  */
 export function isOtherKind(type: string, schema: Schema): boolean {
-  if (schema.name === logicalNames.decimal || meaningOf(schema)?.kind === "variableDecimal") return false;
+  if (isDecimal(schema)) return false;
   return type === "string"
     ? schema.type !== "string"
     : schema.type === "string" && /^(boolean|int|long|float|double|binary)$/.test(type);

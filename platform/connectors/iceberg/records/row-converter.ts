@@ -11,13 +11,15 @@ import {
   type StructType,
   type Type,
 } from "@blumfeld/iceberg/format";
-import { isOtherKind, primitiveConverter } from "./primitives.ts";
+import { clockConverter, isOtherKind, primitiveConverter } from "./primitives.ts";
 
 export interface RowRules {
   /** Normalizes a name for comparison, for example to lower case. */
   readonly nameKey: (name: string) => string;
   /** Whether the table follows the records' schemas. Otherwise a user has chosen its types. */
   readonly isEvolving: boolean;
+  /** Whether a column of numbers or times gets another type for a value that it cannot hold; see `fitted-types.ts`. */
+  readonly isFitting?: boolean | undefined;
   /** Whether a column takes values of another kind although the table follows the schemas, such as 7 as a string. */
   readonly isLenient?: boolean;
   /** Whether a list of strings may so far have had only empty lists. It then takes other elements only if lenient. */
@@ -87,6 +89,8 @@ const isNoString = (element: unknown): boolean => element !== null && typeof ele
 /** Returns the converter for a value that is not null. Its result is undefined if the value does not fit the type. */
 function converter(type: Type, schema: Schema | null, path: string, rules: RowRules): Convert {
   if (typeof type === "string") {
+    const clock = rules.isFitting && type === "string" ? clockConverter(schema) : null;
+    if (clock !== null) return clock;
     // If the table follows the records' schemas, a field that changes to or from a string is refused and not coerced.
     const isMismatch = rules.isEvolving && !rules.isLenient && schema !== null && isOtherKind(type, schema);
     return isMismatch ? () => undefined : primitiveConverter(type, schema);

@@ -21,6 +21,7 @@ import {
 } from "@blumfeld/iceberg/format";
 import type { Change } from "./change.ts";
 import { type TypeRules, typeOfSchema, typeOfValue } from "./column-types.ts";
+import { fittedTo } from "./fitted-types.ts";
 import { type RowRules, refuseValue, rowConverter } from "./row-converter.ts";
 
 export type TableRules = RowRules & TypeRules;
@@ -39,13 +40,14 @@ function bounded<Struct extends StructType>(struct: Struct): Struct {
 /** The columns that a value needs. `samples` are the values of the records around it, which help to infer types. */
 export function wantedType(
   { kind = "plain", schema, value }: SchemaAndValue & Partial<Pick<Change, "kind">>,
-  rules: TypeRules,
+  rules: TypeRules & Pick<RowRules, "isFitting">,
   samples: readonly unknown[],
 ): StructType {
   // A string of a database is a string, whatever it looks like.
   const inference = { ...rules, hasIsoTimes: rules.hasIsoTimes && kind === "plain" };
   const type: Type | null = schema === null ? typeOfValue(value, samples, inference) : typeOfSchema(schema, rules);
-  return type !== null && kindOf(type) === "struct" ? bounded(type as StructType) : refuseValue(value);
+  if (type === null || kindOf(type) !== "struct") return refuseValue(value);
+  return bounded((rules.isFitting ? fittedTo(type, schema, value) : type) as StructType);
 }
 
 /** Whether the column can hold its field of this value. */
@@ -101,7 +103,12 @@ export class TableRows {
     this.#rules = rules;
     this.#rowConverterFor = cachedBySchema((schema) => rowConverter(type, schema, { ...rules, onUnknown }));
     this.#keyConverterFor = cachedBySchema((schema) =>
-      rowConverter(keyType, schema, { nameKey: rules.nameKey, isEvolving: false, onUnknown() {} }),
+      rowConverter(keyType, schema, {
+        nameKey: rules.nameKey,
+        isFitting: rules.isFitting,
+        isEvolving: false,
+        onUnknown() {},
+      }),
     );
     this.#keyInRow = columnsOf(type).filter(({ id }) => keyIds.includes(id));
     this.#keyColumns = columnsOf(keyType);

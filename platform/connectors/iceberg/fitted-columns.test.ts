@@ -1,0 +1,87 @@
+import { arrayOf, Decimal, type Schema, schemaOf } from "@blumfeld/connect";
+import { currentSchema } from "@blumfeld/iceberg";
+import { expect, test } from "vitest";
+import { decimalTextName } from "../base/meanings.ts";
+import { decimalType } from "../cdc/types/plain-types.ts";
+import { typeText } from "./records/retypes.ts";
+import { ChangeLab, following, int } from "./test-support/change-lab.ts";
+
+const older = { ...following, "iceberg.tables.database-types-enabled": "true" };
+const fitted = { ...older, "iceberg.tables.fitted-types-enabled": "true" };
+
+type Typed = readonly [Schema, unknown];
+
+const numeric =
+  (precision: number | null, scale: number | null) =>
+  (text: string): Typed => {
+    const { convert, schema } = decimalType("precise", { precision, scale });
+    return [schema, convert(Decimal.parse(text))];
+  };
+const prisma = numeric(65, 30);
+const free = numeric(null, null);
+const price = numeric(30, 2);
+const word = (text: string): Typed => [schemaOf("string", { name: decimalTextName }), text];
+const time = (micros: bigint | null): Typed => [schemaOf("int64", { name: "io.debezium.time.MicroTime" }), micros];
+const list = (...items: Typed[]): Typed => [arrayOf(items[0]![0]), items.map(([, value]) => value)];
+const e = (exponent: number): bigint => 10n ** BigInt(exponent);
+
+function insert(lab: ChangeLab, id: number, [schema, value]: Typed): void {
+  lab.alter({ id: int, value: { ...schema, isOptional: true } });
+  lab.change("c", { id, value });
+}
+
+async function expectColumn(lab: ChangeLab, type: string, stored: readonly unknown[]): Promise<void> {
+  expect(lab.notices.list()).toEqual([]);
+  expect(typeText(currentSchema(lab.metadata()).fields[1]!.type)).toBe(type);
+  expect(await lab.shown()).toBe(stored.map((value, id) => String([id, value])).join(" "));
+}
+
+test.each<[string, Typed[], string, unknown[]]>([
+  ["Prisma's decimals", [prisma("0.1"), prisma("100000000")], "decimal(38,18)", [e(17), e(26)]],
+  ["a finer number", [free("1"), free("1e-20"), free("-1")], "decimal(38,20)", [e(20), 1, -e(20)]],
+  ["a larger number", [free("1"), free("-1e21")], "decimal(38,10)", [e(10), -e(31)]],
+  ["a larger number beside a fine one", [free("1e-16"), free("1e21")], "decimal(38,16)", [1, e(37)]],
+  ["a first number of 38 digits", [free("1e-38")], "decimal(38,38)", [1]],
+  ["numbers without a common scale", [free("0.01"), free(`${e(36)}`), free("2")], "string", [0.01, e(36), 2]],
+  ["a first number of 39 digits", [free(`${e(38)}`)], "string", [e(38)]],
+  ["a list", [list(free("1")), list(free("1"), free("1e-20"))], "list<element:decimal(38,20)>", [e(20), [e(20), 1]]],
+  ["NaN", [price("9.99"), word("NaN"), price("1.5")], "double", [9.99, "NaN", 1.5]],
+  ["infinity and a long number", [word("-Infinity"), price(`${e(20)}.01`)], "string", ["-Infinity", `${e(20)}.01`]],
+  [
+    "times beyond a day",
+    [time(null), time(10_500_000n), time(86_400_000_000n), time(-3_020_399_000_001n)],
+    "string",
+    [null, "00:00:10.5", "24:00:00", "-838:59:59.000001"],
+  ],
+])("a column is fitted to %s", async (_, values, type, stored) => {
+  const lab = new ChangeLab();
+  for (const [id, value] of values.entries()) insert(lab, id, value);
+  await lab.table(fitted);
+  await expectColumn(lab, type, stored);
+});
+
+test("a table of an older set-up gets another scale, also during a resync", async () => {
+  const lab = new ChangeLab();
+  const values = [prisma("1"), prisma("100000000")];
+  insert(lab, 0, values[0]!);
+  await lab.table(older);
+  await expectColumn(lab, "decimal(38,30)", [e(30)]);
+  lab.resync(
+    "first",
+    values.map(([, value], id) => ({ id, value })),
+  );
+  await lab.table(older);
+  await expectColumn(lab, "decimal(38,18)", [e(18), e(26)]);
+});
+
+test("a column of strings stays one until a resync", async () => {
+  const lab = new ChangeLab();
+  insert(lab, 0, free("1.5"));
+  await lab.table(older);
+  insert(lab, 1, free("2"));
+  await lab.table(fitted);
+  await expectColumn(lab, "string", [1.5, 2]);
+  lab.resync("first", [{ id: 0, value: free("1")[1] }]);
+  await lab.table(fitted);
+  await expectColumn(lab, "decimal(38,18)", [e(18)]);
+});
