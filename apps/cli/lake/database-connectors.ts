@@ -1,5 +1,6 @@
 // The connectors with which `blum lake add --database` keeps a whole database in the lake: one source, one sink for all
 // tables with a key, and one for those without. Does no I/O.
+import { changeBytesMax } from "@blumfeld/connect/api/resync.ts";
 import type { TableId } from "@blumfeld/connectors/cdc";
 import { converterOptions } from "./record-format.ts";
 import { inTopic, matchesTopic, routedTable, tableField } from "./topic-routes.ts";
@@ -74,6 +75,11 @@ export function databaseConnectors(plan: DatabasePlan): PlannedConnector[] {
     "topic.creation.default.cleanup.policy": "delete",
     "topic.creation.default.partitions": "-1",
     "topic.creation.default.replication.factor": "-1",
+    "topic.creation.default.max.message.bytes": String(changeBytesMax),
+    // Each record repeats its schema, which costs next to nothing once many records are compressed together.
+    "producer.override.compression.type": "zstd",
+    "producer.override.batch.size": "32768",
+    "producer.override.linger.ms": "100",
     ...records,
     ...sourceOptions,
   };
@@ -157,6 +163,7 @@ function sinkOf(
     ...router("others", `${name}\\.([^.]+)\\.(.+)`, `${name}_$1.$2${suffix}`),
     "transforms.table.type": "InsertField$Value",
     "transforms.table.topic.field": tableField,
+    "iceberg.tables.fitted-types-enabled": "true",
     "iceberg.tables.dynamic-enabled": "true",
     "iceberg.tables.route-field": tableField,
     ...sinkOptions(connector),

@@ -12,7 +12,7 @@ import type { CapturedTables, SinkCopies } from "./comparison.ts";
 import type { TopicPartition } from "./partition.ts";
 import type { Place } from "./place.ts";
 import type { Position, SinkRecord, SourceRecord, WrittenPlace } from "./record.ts";
-import type { SourceDestinations, TableResyncs } from "./resync.ts";
+import type { Oversize, SourceDestinations, TableResyncs } from "./resync.ts";
 import type { ConfigProblem, PluginSettings, SettingsOf } from "./settings.ts";
 
 /** The settings of a connector, task or worker, as the user wrote them, but with placeholders such as `${file:…}` replaced by their values. */
@@ -182,6 +182,11 @@ export interface SourceTask {
   readonly pollIntervalMs?: number;
   /** Set if the task can read single tables again (`blum resync`). */
   readonly resyncs?: TableResyncs;
+  /**
+   * For a source of change records: called before a record is sent that is too large for Kafka. Resolves with true once
+   * the task has stored a notice of the loss, and the worker then goes on without the record.
+   */
+  skipOversized?(record: SourceRecord, oversize: Oversize): Promise<boolean>;
   close?(): Promise<void> | void;
 }
 

@@ -35,6 +35,20 @@ export interface TableResyncs {
   list(): readonly ResyncProgress[];
 }
 
+/**
+ * The largest record of a change, 96 MiB. An update has its row twice, and JSON may double a string, so this holds rows
+ * of 16 MiB. It stays below the 100 MiB that a broker takes in one request by default.
+ */
+export const changeBytesMax = 100_663_296;
+
+/** A record that is too large for Kafka, and the setting of its topic or of the producer that says so. */
+export interface Oversize {
+  readonly topic: string;
+  readonly bytes: number;
+  readonly setting: "max.message.bytes" | "max.request.size" | "buffer.memory";
+  readonly bytesMax: number;
+}
+
 /** Tells a source task where its records end up. */
 export interface SourceDestinations {
   /** The record's topic after the connector's transforms; null if one of them drops the record. */

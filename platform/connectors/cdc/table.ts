@@ -21,6 +21,8 @@ export interface ValueType<Value = unknown> {
   readonly schema: Schema;
   /** Converts a value of a row to the record's value. Never called for NULL. */
   convert(value: Value): unknown;
+  /** Another type for the changes with a value that `convert` refuses. `isNeeded` also gets NULL and `unavailable`. */
+  readonly spare?: { readonly type: ValueType<Value>; isNeeded(value: unknown): boolean };
 }
 
 export interface Column {

@@ -444,7 +444,7 @@ export class TableSink {
     const mayUseStrings = this.#mayFallBackToStrings(change);
     const mayWiden = mayUseStrings || (kind === "plain" && settings.get("iceberg.tables.json-types-enabled"));
     const mayTypeEmptyLists = this.rules.keepsEmptyLists === true && schema === null;
-    const mayFit = this.rules.isFitting === true && this.isOwn;
+    const mayFit = this.rules.isFitting === true;
     if (!mayFit && !mayWiden && !mayTypeEmptyLists && !handling.isLate) throw error;
     if (mayFit) await this.#retyper.fitTo(() => this.#viewForRetyper(change, hooks), change);
     // A list of strings is a guess only in a table that the sink has created. In any other, a person has chosen that

@@ -1,5 +1,12 @@
 // The dead letter of an old record does not expire earlier than its source.
-import type { Admin, Message, NewTopic, Producer } from "@blumfeld/client";
+import {
+  type Admin,
+  KafkaError,
+  type Message,
+  type NewTopic,
+  type Producer,
+  type ProducerRecord,
+} from "@blumfeld/client";
 import { silentLogger } from "@blumfeld/host/logging";
 import { expect, test, vi } from "vitest";
 import type { ErrorCounts } from "../base/task-counts.ts";
@@ -60,4 +67,25 @@ test.each([
   const ensured = ensureDeadLetterTopic(admin, "dead", 3, row.isChosen, { sources: ["orders"], logger: silentLogger });
   await expect(ensured).rejects.toThrow("the dead letter queue dead cannot be created: refused");
   expect(createTopics.mock.calls.map(([[topic]]) => topic!.replicationFactor)).toEqual(row.factors);
+});
+
+test.each([
+  ["__debezium.context.taskId", "MESSAGE_TOO_LARGE", true],
+  ["__debezium.context.taskId", "INVALID_RECORD", false],
+  ["trace", "MESSAGE_TOO_LARGE", false],
+] as const)("with the header %s and %s, a letter goes without its value: %s", async (key, code, isWritten) => {
+  const written: unknown[] = [];
+  const send = async ({ headers, value }: ProducerRecord) => {
+    await new Promise(setImmediate);
+    if (value !== "") throw new KafkaError({ code, message: "refused", retriable: false, nextStep: "" });
+    written.push((headers as unknown[]).at(-1));
+  };
+  const producer = { send, flush: async () => {} } as unknown as Producer;
+  const options = { id: { connector: "sink", task: 0 }, topic: "dead", hasContextHeaders: false, hide: String };
+  const letters = new DeadLetters({ ...options, producer }, {} as ErrorCounts);
+  letters.write({ value: Buffer.alloc(7), headers: [{ key, value: null }] } as unknown as Message, "no");
+  const [outcome] = await Promise.allSettled([letters.settled()]);
+  expect([outcome.status, written]).toEqual(
+    isWritten ? ["fulfilled", [["__blumfeld.omitted.bytes", "7"]]] : ["rejected", []],
+  );
 });

@@ -27,6 +27,8 @@ export interface DeadLettersOptions {
   readonly retain?: (source: string) => Promise<void>;
 }
 
+/** Has the size of a value that was too large for the queue. */
+const omittedHeader = "__blumfeld.omitted.bytes";
 const prefix = "__connect.errors.";
 /** The longest text of an error in the headers of a dead letter. A longer one is cut, so that the headers do not make the record too large for the topic. */
 const errorTextCharactersMax = 16_384;
@@ -35,6 +37,7 @@ export class DeadLetters {
   readonly #options: DeadLettersOptions;
   readonly #counts: ErrorCounts;
   readonly #retained = new Map<string, Promise<void>>();
+  readonly #sending = new Set<Promise<unknown>>();
   #isOpen = false;
   #failure: { readonly error: unknown } | null = null;
 
@@ -59,10 +62,19 @@ export class DeadLetters {
     this.#counts.deadLetterRequests++;
     // With the message's own timestamp, retention could delete the dead letter at once.
     const record = { topic, key, value, headers: [...headers, [originalTimestampHeader, String(timestamp)] as const] };
-    producer.send(record).catch((cause: unknown) => {
+    // A large row must not stop the other tables of its sink. Its database still has it, so the letter can do without.
+    const isChange = own.some(([name]) => name.startsWith("__debezium.context."));
+    const sent = producer.send(record).catch((cause: unknown) => {
+      if (!(isChange && cause instanceof KafkaError && cause.code.endsWith("TOO_LARGE"))) throw cause;
+      const omitted = [omittedHeader, String(value?.length)] as const;
+      return producer.send({ ...record, value: "", headers: [...record.headers, omitted] });
+    });
+    const ended = sent.catch((cause: unknown) => {
       this.#counts.deadLetterFailures++;
       this.#failure ??= { error: cause };
     });
+    this.#sending.add(ended);
+    void ended.then(() => this.#sending.delete(ended));
   }
 
   /** Resolves when Kafka has all dead letters. Rejects if one could not be written. */
@@ -70,7 +82,7 @@ export class DeadLetters {
     if (this.#isOpen) {
       this.#isOpen = false;
       await this.#options.producer.flush();
-      await Promise.all(this.#retained.values());
+      await Promise.all([...this.#retained.values(), ...this.#sending]);
     }
     if (this.#failure === null) return;
     const { error } = this.#failure;

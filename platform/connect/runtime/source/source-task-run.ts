@@ -11,6 +11,7 @@ import type { TaskCounts } from "../base/task-counts.ts";
 import type { RecordErrors } from "../errors/record-errors.ts";
 import type { TaskRetrier } from "../errors/task-retrier.ts";
 import type { ConvertedBatch, SourceDelivery } from "./delivery.ts";
+import type { RecordSizes } from "./record-sizes.ts";
 import { SourceProofs } from "./source-proofs.ts";
 import type { SourceTopics } from "./source-topics.ts";
 
@@ -24,6 +25,7 @@ export interface SourceTaskParts {
   readonly errors: RecordErrors;
   readonly delivery: SourceDelivery;
   readonly topics: SourceTopics;
+  readonly sizes: RecordSizes;
   readonly retrier: TaskRetrier;
   readonly counts: TaskCounts;
 }
@@ -90,7 +92,7 @@ export class SourceTaskRun {
    * again.
    */
   async #convert(polled: readonly SourceRecord[]): Promise<ConvertedBatch | null> {
-    const { control, errors, pipeline, topics } = this.#parts;
+    const { control, errors, pipeline, sizes, topics } = this.#parts;
     const converted: ProducerRecord[] = [];
     const dropped: number[] = [];
     let copyCounts: Map<number, number> | undefined;
@@ -108,7 +110,9 @@ export class SourceTaskRun {
         else {
           const found = topics.ensure(message.topic);
           if (found !== null) await found;
-          if (record.isForEveryPartition !== true) converted.push(message);
+          const isSkipped = sizes.mayBeTooLarge(message) && (await this.#skipIfOversized(record, message));
+          if (isSkipped) dropped.push(index);
+          else if (record.isForEveryPartition !== true) converted.push(message);
           else {
             const count = await topics.partitionCount(message.topic);
             for (let partition = 0; partition < count; partition++) converted.push({ ...message, partition });
@@ -127,6 +131,20 @@ export class SourceTaskRun {
       if (turn !== null) await turn;
     }
     return { polled, converted, dropped, copyCounts };
+  }
+
+  /** Resolves with true if the record is too large, and the task has reported its loss. Waits while Kafka is away. */
+  async #skipIfOversized(record: SourceRecord, message: ProducerRecord): Promise<boolean> {
+    const { sizes, task } = this.#parts;
+    if (task.skipOversized === undefined) return false;
+    for (;;) {
+      try {
+        const oversize = await sizes.oversizeOf(message);
+        return oversize !== null && (await task.skipOversized(record, oversize));
+      } catch (error) {
+        if ((await this.#waitAfter(error)) === "end") throw error;
+      }
+    }
   }
 
   /** Waits if a converter needs a system that is unavailable. Rejects after any other error. */

@@ -36,21 +36,31 @@ export class SourceTopics {
 
   /** False also if the connector may not see the topic's settings: Kafka's refusal of a record then tells. */
   async isCompacted(topic: string): Promise<boolean> {
+    return (await this.#setting(topic, "cleanup.policy"))?.includes("compact") === true;
+  }
+
+  /** The topic's `max.message.bytes`. Null if the connector may not see it. */
+  async bytesMax(topic: string): Promise<number | null> {
+    const value = await this.#setting(topic, "max.message.bytes");
+    return value === null ? null : Number(value);
+  }
+
+  async #setting(topic: string, key: string): Promise<string | null> {
     try {
-      return await this.#isCompacted(topic);
+      return await this.#describe(topic, key);
     } catch (cause) {
       if (!(cause instanceof KafkaError && cause.retriable)) throw cause;
       throw new RetriableError(`the settings of the topic ${topic} cannot be read: ${cause.message}`, { cause });
     }
   }
 
-  async #isCompacted(topic: string): Promise<boolean> {
+  async #describe(topic: string, key: string): Promise<string | null> {
     if (!this.#known.has(topic)) await this.#find(topic);
     const resources = [{ type: "topic", name: topic }] as const;
-    const [described] = await this.#options.admin().describeConfigs(resources, { keys: ["cleanup.policy"] });
+    const [described] = await this.#options.admin().describeConfigs(resources, { keys: [key] });
     const { entries, error } = described!;
     if (error !== null && error.code !== "TOPIC_AUTHORIZATION_FAILED") throw error;
-    return entries.some(({ name, value }) => name === "cleanup.policy" && value?.includes("compact") === true);
+    return entries.find(({ name }) => name === key)?.value ?? null;
   }
 
   async #find(topic: string): Promise<void> {

@@ -24,6 +24,7 @@ import { AtLeastOnce } from "./at-least-once.ts";
 import { openConnectorOffsets } from "./connector-offsets.ts";
 import type { DeliveryListener, SourceDelivery } from "./delivery.ts";
 import { ExactlyOnce } from "./exactly-once.ts";
+import { largeRecordOptions, RecordSizes } from "./record-sizes.ts";
 import { SourceTaskRun } from "./source-task-run.ts";
 import { SourceTopics } from "./source-topics.ts";
 import { TopicCreation } from "./topic-creation.ts";
@@ -47,9 +48,9 @@ export async function runSourceTask(start: SourceTaskStart, control: TaskControl
   const closers = new Closers(control);
   try {
     const transactionalId = isExactlyOnce(parts) ? transactionalIdOf(parts.groupId, id.connector, id.task) : null;
-    const producer = new Producer(
-      sourceProducerOptions(taskClient(parts, control, "producer", id, logger), transactionalId),
-    );
+    const producerOptions = sourceProducerOptions(taskClient(parts, control, "producer", id, logger), transactionalId);
+    const sendsChanges = connector.capturedTables !== undefined;
+    const producer = new Producer({ ...(sendsChanges && largeRecordOptions), ...producerOptions });
     closers.add(() => producer.close({ timeoutMs: 0 }));
     const offsets = await openConnectorOffsets(parts, id.connector, control, logger);
     closers.add(() => offsets.close());
@@ -105,7 +106,9 @@ export async function runSourceTask(start: SourceTaskStart, control: TaskControl
     control.started();
     counts.isEndHidden = () => task.completeUpToMs === undefined || task.isEndHidden === true;
     counts.evidence.intervalMs = (task.pollIntervalMs ?? 0) + transactionMsOf(settings, parts);
-    await new SourceTaskRun({ control, task, pipeline, errors, delivery, topics, retrier, counts }).run();
+    const topicBytesMax = (topic: string) => topics.bytesMax(topic);
+    const sizes = new RecordSizes({ producer: producerOptions, topicBytesMax, clock: control.clock });
+    await new SourceTaskRun({ control, task, pipeline, errors, delivery, topics, sizes, retrier, counts }).run();
   } finally {
     await closers.close();
   }

@@ -1,7 +1,9 @@
 // Makes Debezium's records of the changes that a database's connector hands over. One change may give several records: a delete also a tombstone, a change of
 // the key a delete and an insert.
-import { type Config, type Header, type Position, type SourceRecord, schemaOf } from "@blumfeld/connect";
-import { keptByTruncate } from "../resync/losses.ts";
+import { type Config, DataError, type Header, type Position, type SourceRecord, schemaOf } from "@blumfeld/connect";
+import { positionRecord } from "../position-record.ts";
+import { changeSkipped, keptByTruncate } from "../resync/losses.ts";
+import { isResyncAutomatic } from "../settings/resync-mode.ts";
 import { usesTransform } from "../settings/rules.ts";
 import { type Row, type Table, tableText } from "../table.ts";
 import { Notices } from "../task/notices.ts";
@@ -9,6 +11,7 @@ import { contextHeaders } from "./context-headers.ts";
 import type { Fields } from "./fields.ts";
 import { TopicNames } from "./names.ts";
 import type { SourceBlock } from "./source-block.ts";
+import { withSpareTypes } from "./spare-types.ts";
 import { type TableFormat, TableFormats } from "./table-format.ts";
 import { TransactionMetadata } from "./transaction-metadata.ts";
 
@@ -68,6 +71,8 @@ export class ChangeRecords {
   readonly #notices: Notices;
   /** Why consumers do not learn of a TRUNCATE although the user has not asked to skip it. Null if they do. */
   readonly #truncateLoss: string | null;
+  /** Whether the connector goes on after a value that its column's schema cannot hold. */
+  readonly #survivesValues: boolean;
   #offset: Position | null = null;
 
   constructor({ config, notices = new Notices(), nowNs, partition, source, task }: ChangeRecordsOptions) {
@@ -94,6 +99,7 @@ export class ChangeRecords {
       this.#truncateLoss = usesTransform(config, "ExtractNewRecordState")
         ? "ExtractNewRecordState drops its record"
         : null;
+    this.#survivesValues = isResyncAutomatic(config) && config["event.processing.failure.handling.mode"] === undefined;
     this.#hasTombstones = isOn(config["tombstones.on.delete"], true);
     this.#skipsUnchanged = isOn(config["skip.messages.without.change"], false);
   }
@@ -103,6 +109,25 @@ export class ChangeRecords {
    * offset of this change. The records before it have the offset of the previous change, so a worker that stops between them sends all of them again.
    */
   of(change: Change): SourceRecord[] {
+    try {
+      return this.#recordsOf(change);
+    } catch (error) {
+      const table = this.#variantAfter(error, change.table, [change.before, change.after]);
+      if (table !== null) return this.of({ ...change, table });
+      const reason = `${(error as Error).message}. Correct that before the resync`;
+      this.#notices.lose(changeSkipped(change.table.id, reason));
+      // The offset may be the one that ends a snapshot.
+      return [positionRecord(this, this.place(change.offset))];
+    }
+  }
+
+  /** The table with types for these rows, or null if it has none. Throws the error if the task has to fail. */
+  #variantAfter(error: unknown, table: Table, rows: readonly (Row | null)[]): Table | null {
+    if (!(this.#survivesValues && error instanceof DataError)) throw error;
+    return withSpareTypes(table, this.formats.of(table).keyColumns, rows);
+  }
+
+  #recordsOf(change: Change): SourceRecord[] {
     const { after, before, op, table } = change;
     const format = this.formats.of(table);
     const records: SourceRecord[] = [];
@@ -137,7 +162,13 @@ export class ChangeRecords {
   ofReading(table: Table, row: Row | null, source: Fields): SourceRecord {
     const format = this.formats.of(table);
     const change = { op: row === null ? "t" : "r", table, before: null, after: row, source, offset: {} } as const;
-    return this.#envelope(change, format, row === null ? null : format.key(row), this.headers, null);
+    try {
+      return this.#envelope(change, format, row === null ? null : format.key(row), this.headers, null);
+    } catch (error) {
+      const variant = this.#variantAfter(error, table, [row]);
+      if (variant === null) throw error;
+      return this.ofReading(variant, row, source);
+    }
   }
 
   /**

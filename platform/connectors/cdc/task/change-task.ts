@@ -3,6 +3,7 @@
 
 import type {
   Config,
+  Oversize,
   Position,
   SourceOffset,
   SourceRecord,
@@ -16,6 +17,7 @@ import { systemClock } from "@blumfeld/host/process";
 import { withoutState } from "../resync/capture-state.ts";
 import { Resyncs } from "../resync/resyncs.ts";
 import { Notices } from "./notices.ts";
+import { oversizeLoss } from "./oversize-loss.ts";
 import { RecordQueue } from "./record-queue.ts";
 import { RepeatedSnapshot } from "./repeated-snapshot.ts";
 
@@ -132,6 +134,14 @@ class ChangeTask implements SourceTask {
     this.#failure = null;
     this.#run = null;
     throw error;
+  }
+
+  async skipOversized(record: SourceRecord, oversize: Oversize): Promise<boolean> {
+    const loss = oversizeLoss(record, oversize);
+    if (loss === null) return false;
+    this.#notices.lose(loss);
+    await this.#notices.store();
+    return true;
   }
 
   get pollIntervalMs(): number {

@@ -13,6 +13,11 @@ export interface NoticeStore {
   readonly connector: string | null;
 }
 
+export interface PreparedLoss extends Loss {
+  /** A command that has to run before the resync. */
+  readonly preparation?: string;
+}
+
 const prefixOf = (table: string, needs: Loss["needs"]): string => `${needs} of ${JSON.stringify(table)}: `;
 
 export class Notices {
@@ -22,7 +27,7 @@ export class Notices {
   /** The subjects of the losses that this task has put on the board. */
   readonly #stored = new Set<string>();
   /** The changes of the board that are still to be made, by subject. Null withdraws. */
-  readonly #unstored = new Map<string, Loss | null>();
+  readonly #unstored = new Map<string, PreparedLoss | null>();
   #text: string | null = null;
 
   constructor(logger?: Pick<Logger, "warn">, store?: NoticeStore) {
@@ -45,7 +50,7 @@ export class Notices {
   }
 
   /** Reports a loss. The task stores it before it gives the worker another record. */
-  lose(loss: Loss): void {
+  lose(loss: PreparedLoss): void {
     const subject = prefixOf(loss.table, loss.needs) + loss.about;
     if (this.#bySubject.get(subject) === loss.text) return;
     this.set(subject, loss.text);
@@ -86,12 +91,14 @@ export class Notices {
     }
   }
 
-  async #write(subject: string, loss: Loss | null): Promise<void> {
+  async #write(subject: string, loss: PreparedLoss | null): Promise<void> {
     const { board, connector } = this.#store!;
     if (loss === null) await board.withdraw(subject);
     else {
-      const { kind, table, text } = loss;
-      const repair = connector === null ? {} : { repair: `blum resync ${shellWord(connector)} ${shellWord(table)}` };
+      const { kind, preparation, table, text } = loss;
+      const first = preparation === undefined ? "" : `${preparation} && `;
+      const repair =
+        connector === null ? {} : { repair: `${first}blum resync ${shellWord(connector)} ${shellWord(table)}` };
       await board.raise({ subject, kind, text, table, ...repair });
     }
     if (this.#unstored.get(subject) !== loss) return;

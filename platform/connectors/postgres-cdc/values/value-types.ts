@@ -1,6 +1,6 @@
 // Decides how the values of each PostgreSQL type appear in records.
 import { arrayOf, DataError, Decimal, mapOf, type Schema, schemaOf } from "@blumfeld/connect";
-
+import { decimalTextName } from "../../base/meanings.ts";
 import {
   binaryType,
   bitsType,
@@ -167,6 +167,11 @@ function simpleForm(name: string, modifier: number, modes: ValueModes): ColumnFo
   }
 }
 
+const decimalText = {
+  type: plainType("string", { name: decimalTextName }),
+  isNeeded: (text: unknown): boolean => text === "NaN" || text === "Infinity" || text === "-Infinity",
+};
+
 /**
  * The form of a `numeric` column. Its modifier is 4 more than a number that has the precision in its upper 16 bits and the scale, which may be negative, in its
  * lowest 11 bits.
@@ -182,6 +187,7 @@ function numericForm(modifier: number, mode: DecimalMode): ColumnForm {
     ...(scale === null ? {} : { scale }),
     type: {
       schema: type.schema,
+      ...(mode === "precise" && { spare: decimalText }),
       convert(text) {
         const last = text.charCodeAt(text.length - 1);
         if (last >= 48 && last <= 57) return type.convert(decimalFrom(text));
