@@ -1,5 +1,7 @@
 // The partitions that a task of the sink reads, and how their offsets move.
 
+import { RetriableError, type SinkWorker, type TopicPartition } from "@blumfeld/connect";
+import { groupBy } from "@blumfeld/core/base";
 import {
   areRelatives,
   type Divergence,
@@ -49,6 +51,27 @@ type NamedInput = Pick<Input, "ancestors" | "name">;
 
 export const inputName = (topic: string, topicId: string, partition: number): string =>
   `${topic}/${topicId}/${partition}`;
+
+/**
+ * Returns the names that the partitions have among a table's offsets. They include the topic's id, so a topic that
+ * was created again has new names.
+ */
+export async function describeInputs(
+  worker: Pick<SinkWorker, "describeTopics"> | undefined,
+  partitions: readonly TopicPartition[],
+): Promise<Pick<Input, "ancestors" | "name" | "partitionCount">[]> {
+  const topics = await worker?.describeTopics([...new Set(partitions.map(({ topic }) => topic))]);
+  const byTopic = groupBy(partitions, ({ topic }) => topic);
+  return partitions.map(({ partition, topic }) => {
+    if (topics?.has(topic) === false) throw new RetriableError(`the topic ${topic} does not exist`);
+    const { ancestors, id = "", partitionCount = 1 } = topics?.get(topic) ?? {};
+    return {
+      name: inputName(topic, id, partition),
+      ancestors,
+      partitionCount: Math.max(partitionCount, byTopic.get(topic)!.length),
+    };
+  });
+}
 
 export function parseInputName(name: string): StoredLog & { readonly topic: string } {
   const [topic = "", topicId = "", partition] = name.split("/");

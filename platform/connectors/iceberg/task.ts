@@ -19,18 +19,20 @@ import {
   type SinkTask,
   type TopicPartition,
 } from "@blumfeld/connect";
-import { assert, groupBy, mebibyte, rareBranch, sum, withJitter } from "@blumfeld/core/base";
+import { assert, mebibyte, rareBranch, sum, withJitter } from "@blumfeld/core/base";
 import { FileMissing, LakeUnavailable, TableProblem } from "@blumfeld/iceberg";
 import type { FollowedTopic, Skipped } from "./follow/followed-topic.ts";
 import { withdrawRepairedGaps } from "./follow/repaired-gaps.ts";
-import { advanceTo, type Input, inputName, isOfRecreatedTopic, lowest, moveBackIfReset } from "./input.ts";
+import { advanceTo, describeInputs, type Input, isOfRecreatedTopic, lowest, moveBackIfReset } from "./input.ts";
 import type { Lake } from "./lake.ts";
 import { LogOrder, type PositionedRecord } from "./log-order.ts";
+import { QuietTurns } from "./quiet-turns.ts";
 import { appended, type Change, keyedChange } from "./records/change.ts";
 import { type DecodedJson, parsedValue } from "./records/decoded-json.ts";
 import { router } from "./routes.ts";
 import { rowRemovals } from "./row-removals.ts";
 import { isKeyed } from "./settings.ts";
+import { TableInputs } from "./table-inputs.ts";
 import { type Context, TableSink, type TaskHooks } from "./table-sink.ts";
 import { TargetTable } from "./target-table.ts";
 
@@ -47,6 +49,8 @@ export class IcebergSinkTask implements SinkTask {
   readonly #removalOf: (record: SinkRecord) => SinkRecord | null;
   readonly #changeOf: (record: SinkRecord) => Change | null;
   readonly #targets = new Map<string, TargetTable>();
+  readonly #tableInputs: TableInputs;
+  readonly #quietTurns = new QuietTurns();
   /** The table that gets each value whole, if there is just one. */
   readonly #onlySink: TableSink | null;
   /** By topic and partition. */
@@ -74,6 +78,7 @@ export class IcebergSinkTask implements SinkTask {
     this.#context = context;
     this.#lake = lake;
     this.#route = router(context);
+    this.#tableInputs = new TableInputs(context);
     this.#removalOf = rowRemovals(context);
     this.#changeOf = isKeyed(settings) ? (record) => keyedChange(record, cdcField) : appended;
     this.#logOrder = isKeyed(settings) ? new LogOrder(context) : null;
@@ -208,30 +213,14 @@ export class IcebergSinkTask implements SinkTask {
     return [...this.#inputs.values()].flat();
   }
 
+  #inputsOf(target: TargetTable): Input[] {
+    return this.#tableInputs.of(target, this.#inputs);
+  }
+
   #inputOf({ partition, topic }: TopicPartition): Input {
     const input = this.#inputs.get(topic)?.[partition];
     assert(input !== undefined, "records come only from the partitions that the task has");
     return input;
-  }
-
-  /**
-   * Returns the names that the partitions have among a table's offsets. They include the topic's id, so a topic that
-   * was created again has new names.
-   */
-  async #describe(
-    partitions: readonly TopicPartition[],
-  ): Promise<Pick<Input, "ancestors" | "name" | "partitionCount">[]> {
-    const topics = await this.#context.worker?.describeTopics([...new Set(partitions.map(({ topic }) => topic))]);
-    const byTopic = groupBy(partitions, ({ topic }) => topic);
-    return partitions.map(({ partition, topic }) => {
-      if (topics?.has(topic) === false) throw new RetriableError(`the topic ${topic} does not exist`);
-      const { ancestors, id = "", partitionCount = 1 } = topics?.get(topic) ?? {};
-      return {
-        name: inputName(topic, id, partition),
-        ancestors,
-        partitionCount: Math.max(partitionCount, byTopic.get(topic)!.length),
-      };
-    });
   }
 
   /**
@@ -251,12 +240,13 @@ export class IcebergSinkTask implements SinkTask {
       if (target.sink.writer === null && !settings.get("iceberg.tables.dynamic-enabled"))
         this.#requireAutoCreate(target, TableProblem);
     }
-    const described = await this.#describe(partitions);
+    const described = await describeInputs(worker, partitions);
     const groupOffsets = (partitions.length > 0 && (await worker?.committed(partitions))) || [];
     const knownNames = [
       ...this.#allInputs.map(({ name }) => name),
       ...targets.flatMap(({ offsets }) => [...offsets.keys()]),
     ];
+    const topicsOfTargets = targets.map((target) => this.#tableInputs.topicsOf(target));
     const inputs = new Map<string, Input[]>();
     for (const [at, topicPartition] of partitions.entries()) {
       const { partition, topic } = topicPartition;
@@ -265,8 +255,9 @@ export class IcebergSinkTask implements SinkTask {
       const defaultStart = isOfRecreatedTopic(topic, input.name, knownNames, input.ancestors)
         ? 0
         : this.#defaultStartOf(input, groupOffsets[at] ?? null, unread);
+      const fed = targets.filter((_, number) => topicsOfTargets[number]?.has(topic) ?? true);
       const start = lowest([
-        ...targets.map((target) => target.offsetOf(input) ?? defaultStart),
+        ...fed.map((target) => target.offsetOf(input) ?? defaultStart),
         // With dynamic routing, a record may name a further table without an offset at any time.
         settings.get("iceberg.tables.dynamic-enabled") ? defaultStart : null,
       ]);
@@ -298,14 +289,15 @@ export class IcebergSinkTask implements SinkTask {
   ): number | null {
     const formerInput = this.#inputs.get(topic)?.[partition];
     const lastStored = formerInput?.name === name ? formerInput.stored : null;
+    const known = lastStored ?? groupOffset;
+    if (known !== null) return known;
     const isOfPartition = (other: TopicPartition): boolean => other.topic === topic && other.partition === partition;
-    const earliest = lowest([
+    return lowest([
       unread.find(({ original }) => isOfPartition(original))?.original.offset,
       // A record that a converter has refused must come again too, or no notice would name it.
       this.#skipped.find(isOfPartition)?.offset,
       ...[...this.#targets.values()].map((target) => target.startOf({ name, ancestors })),
     ]);
-    return lastStored ?? groupOffset ?? earliest;
   }
 
   get #intervalMs(): number {
@@ -427,6 +419,7 @@ export class IcebergSinkTask implements SinkTask {
     const { record } = positioned;
     if (record.original.offset < (target.offsetOf(input) ?? 0)) return null;
     target.isTouched = true;
+    this.#tableInputs.onRouted(target, input);
     const change = this.#changeOf(record);
     if (change === null) return null;
     if (target.sink.isHalted) {
@@ -537,8 +530,8 @@ export class IcebergSinkTask implements SinkTask {
   async #commitTable(target: TargetTable): Promise<void> {
     const { clock } = this.#lake;
     await this.#awaitDeadLetters();
-    await target.seal(this.#allInputs, clock.wallMs(), { isForced: true });
-    const isCommitted = await target.commit(this.#allInputs, clock.wallMs());
+    await target.seal(this.#inputsOf(target), clock.wallMs(), { isForced: true });
+    const isCommitted = await target.commit(this.#inputsOf(target), clock.wallMs());
     if (!isCommitted) throw new OffsetMismatch();
     target.isTouched = true;
   }
@@ -558,21 +551,24 @@ export class IcebergSinkTask implements SinkTask {
     const targets = [...this.#targets.values()];
     this.#commitDueMs = clock.monotonicMs() + this.#intervalMs;
     if (this.#state === "writing")
-      for (const target of targets) await target.seal(inputs, clock.wallMs(), { isOnlyTable: targets.length === 1 });
+      for (const target of targets)
+        await target.seal(this.#inputsOf(target), clock.wallMs(), { isOnlyTable: targets.length === 1 });
     this.#state = "committing";
-    const described = await this.#describe(inputs);
+    const described = await describeInputs(this.#context.worker, inputs);
     // An input's name includes its topic's id, and so changes if the topic is created again.
     const areSameTopics = described.every(({ name }, at) => name === inputs[at]!.name);
     let offsetsMatch = areSameTopics;
-    for (const target of targets) offsetsMatch &&= await target.commit(inputs, clock.wallMs());
+    const due = this.#quietTurns.due(targets, clock.monotonicMs());
+    for (const target of due) offsetsMatch &&= await target.commit(this.#inputsOf(target), clock.wallMs());
     this.#state = offsetsMatch ? "writing" : "rewinding";
     if (!offsetsMatch) return this.#onOffsetMismatch();
+    this.#quietTurns.onLooked(due, clock.monotonicMs());
     const held = new Set(targets.flatMap(({ sink }) => [...sink.damage.heldInputs]));
     for (const input of inputs) if (!held.has(input.name)) input.stored = input.position;
     this.#context.requestCommit();
     await this.#settle();
-    for (const target of targets) {
-      if (!target.isMaintainedBy(inputs)) continue;
+    for (const target of due) {
+      if (!target.isMaintainedBy(this.#inputsOf(target))) continue;
       void target.sink.maintenance?.run();
       await target.watchSnapshots();
     }
@@ -581,9 +577,8 @@ export class IcebergSinkTask implements SinkTask {
   /** Makes the notices agree with the tables. Call it when all that the task has taken is committed. */
   async #settle(): Promise<void> {
     const { notices } = this.#context;
-    const inputs = this.#allInputs;
     const targets = [...this.#targets.values()];
-    for (const target of targets) await target.settle(inputs);
+    for (const target of targets) await target.settle(this.#inputsOf(target));
     if (notices === undefined) return;
     await withdrawRepairedGaps(notices, (topic) =>
       targets.filter((target) => target.follows({ topic })).map((target) => target.repairedGaps(topic)),

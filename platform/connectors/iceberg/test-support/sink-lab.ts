@@ -16,7 +16,6 @@ export const table = "a.orders";
 export const intervalMs = 60_000;
 export const upserts = { "iceberg.tables.upsert-mode-enabled": "true" };
 
-const topic = "orders";
 const usualConfig = {
   "iceberg.tables": table,
   "iceberg.tables.auto-create-enabled": "true",
@@ -27,6 +26,7 @@ const usualConfig = {
 
 export class SinkLab extends WatchedLake {
   records: SinkRecord[] = [];
+  topicOf = (_partition: number): string => "orders";
   topicId = "id";
   ancestors: readonly LogAncestor[] = [];
   /** What tasks have told their worker about tables that are ahead of a copy. */
@@ -44,7 +44,7 @@ export class SinkLab extends WatchedLake {
   produce(value: unknown, more: Partial<SinkRecord> = {}): void {
     const { partition = 0 } = more;
     const offset = (this.records.findLast((one) => one.partition === partition)?.offset ?? -1) + 1;
-    const original = { topic, partition, offset };
+    const original = { topic: this.topicOf(partition), partition, offset };
     const data = { key: null, keySchema: null, value, valueSchema: null, headers: [] };
     this.records.push({ ...original, ...data, original, timestamp: 1, timestampType: "create", ...more });
   }
@@ -99,7 +99,7 @@ export class Worker {
   #pending: SinkRecord[] | null = null;
 
   constructor(lab: SinkLab, config: Config, numbers: readonly number[]) {
-    const partitions = numbers.map((partition) => ({ topic, partition }));
+    const partitions = numbers.map((partition) => ({ topic: lab.topicOf(partition), partition }));
     const nothing = (): void => {};
     this.#lab = lab;
     this.positions = new Map(partitions.map((one) => [one, lab.groupOffsets[one.partition] ?? 0]));
@@ -118,8 +118,13 @@ export class Worker {
       assignment: () => partitions,
       seek: (partition, offset) => void this.#seeks.set(partition, offset),
       worker: {
-        describeTopics: async () =>
-          new Map([[topic, { id: lab.topicId, ancestors: lab.ancestors, partitionCount: lab.partitionCount }]]),
+        describeTopics: async (topics) =>
+          new Map(
+            topics.map((topic) => [
+              topic,
+              { id: lab.topicId, ancestors: lab.ancestors, partitionCount: lab.partitionCount },
+            ]),
+          ),
         onDiverged: (gap) => void lab.divergences.push(gap),
         committed: async () => numbers.map((number) => lab.groupOffsets[number] ?? null),
         hasUnread: async (some) =>

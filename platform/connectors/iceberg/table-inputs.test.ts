@@ -1,0 +1,114 @@
+// A sink with a topic for each table: what a commit stores and loads, and that each record still arrives once.
+import { readPluginSettings } from "@blumfeld/connect/plugins/plugin-settings.ts";
+import { progressOf, recoveryProperty } from "@blumfeld/iceberg";
+import { expect, test } from "vitest";
+import { sinkSettings } from "./settings.ts";
+import { isRoutedByTopic } from "./table-inputs.ts";
+import { SinkLab } from "./test-support/sink-lab.ts";
+
+const byField = { "iceberg.tables": "", "iceberg.tables.dynamic-enabled": "true", "iceberg.tables.route-field": "to" };
+const byTopic = {
+  ...byField,
+  transforms: "name, field",
+  "transforms.name.type": "org.apache.kafka.connect.transforms.RegexRouter",
+  "transforms.field.type": "InsertField$Value",
+  "transforms.field.topic.field": "to",
+};
+
+/** The partition N belongs to the topic tN, whose table is a.tN. */
+class TopicsLab extends SinkLab {
+  override topicOf = (partition: number): string => `t${partition}`;
+
+  send(partition: number, id: number, to = `a.t${partition}`): void {
+    this.produce({ id, to }, { partition });
+  }
+
+  offsets(table: string) {
+    return Object.fromEntries(progressOf(this.metadata(table), "main", "sink").offsets);
+  }
+
+  async run(config: Record<string, string>, commitsGroup = true): Promise<void> {
+    const worker = await this.start(config, [0, 1]);
+    await worker.catchUp();
+    if (commitsGroup) await worker.commitGroup();
+    await worker.stop();
+  }
+
+  async setBack(table: string, updates = {}): Promise<void> {
+    const id = this.metadata(table).snapshots[0]!["snapshot-id"];
+    const ref = { action: "set-snapshot-ref", "ref-name": "main", type: "branch", "snapshot-id": id } as const;
+    await this.lake
+      .catalog()
+      .commit(table, { requirements: [], updates: [ref, { action: "set-properties", updates }] });
+  }
+}
+
+test.each([
+  [{}, true],
+  [{ "iceberg.tables.dynamic-enabled": "false" }, false],
+  [{ "iceberg.tables.route-field": "other" }, false],
+  [{ "iceberg.tables.route-field": "_cdc.target", transforms: "" }, true],
+  [{ transforms: "name" }, false],
+  [{ "transforms.name.type": "TimestampRouter" }, false],
+  [{ "transforms.name.predicate": "some" }, false],
+  [{ "transforms.field.type": "InsertField$Key" }, false],
+])("with %o, the topic decides the table: %s", (more, expected) => {
+  const config = { ...byTopic, ...more };
+  expect(isRoutedByTopic({ config, settings: readPluginSettings(sinkSettings, config) })).toBe(expected);
+});
+
+test.each([true, false])(
+  "a table has only its own offsets through restarts and a restore (group: %s)",
+  async (group) => {
+    const lab = new TopicsLab();
+    for (const id of [1, 2, 3]) {
+      for (const partition of [0, 1]) lab.send(partition, id);
+      await lab.run(byTopic, group);
+    }
+    await lab.setBack("a.t1", { [recoveryProperty]: "earlier" });
+    await lab.run(byTopic);
+    expect([...(await lab.ids("a.t0")), ...(await lab.ids("a.t1"))]).toEqual([1, 2, 3, 1, 2, 3]);
+    expect([lab.offsets("a.t0"), lab.offsets("a.t1")]).toEqual([{ "t0/id/0": 3 }, { "t1/id/1": 3 }]);
+  },
+);
+
+test("of two tasks that bring a table its second topic, one is fenced", async () => {
+  const lab = new TopicsLab();
+  lab.send(0, 1);
+  await lab.run(byTopic);
+  lab.send(1, 2, "a.t0");
+  const workers = [await lab.start(byTopic, [0, 1]), await lab.start(byTopic, [0, 1])];
+  for (const worker of workers) await worker.put();
+  for (const worker of workers) await worker.catchUp();
+  expect(await lab.ids("a.t0")).toEqual([1, 2]);
+});
+
+test("a table that has the offsets of all topics, as earlier releases stored them, keeps them current", async () => {
+  const lab = new TopicsLab();
+  for (const [id, config] of [byField, byTopic].entries()) {
+    for (const partition of [0, 1]) lab.send(partition, id);
+    await lab.run(config, false);
+  }
+  expect([await lab.ids("a.t0"), lab.offsets("a.t0")]).toEqual([[0, 1], { "t0/id/0": 2, "t1/id/1": 2 }]);
+});
+
+test("quiet tables take turns, each at least once a minute, and a rollback is still found", async () => {
+  const lab = new TopicsLab();
+  const partitions = Array.from({ length: 12 }, (_, at) => at);
+  const worker = await lab.start({ ...byTopic, "iceberg.control.commit.interval-ms": "1000" }, partitions);
+  const loadsAfter = (ms: number) => {
+    lab.elapsedMs += ms;
+    return lab.requestsOf(() => worker.put(), /^load/);
+  };
+  for (const id of [1, 2]) {
+    for (const partition of partitions) lab.send(partition, id);
+    await loadsAfter(1000);
+  }
+  expect(await lab.ids("a.t11")).toEqual([1, 2]);
+  // The first look at a quiet table also checks its files.
+  await loadsAfter(60_000);
+  expect([(await loadsAfter(1000)).length, (await loadsAfter(60_000)).length]).toEqual([8, 12]);
+  await lab.setBack("a.t11");
+  for (let step = 0; step < 4; step++) await loadsAfter(1000);
+  expect(await lab.ids("a.t11")).toEqual([1, 2]);
+});
