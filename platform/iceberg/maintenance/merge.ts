@@ -6,18 +6,15 @@ import type { FileWriter } from "../files/file-writer.ts";
 import type { ContentFile } from "../files/manifest.ts";
 import { StoredRow } from "../files/stored-row.ts";
 import { TableProblem } from "../format/index.ts";
+import type { MovedFile } from "../table/file-moves.ts";
 import type { LiveFile } from "../table/live-files.ts";
 import type { Table } from "../table/table.ts";
 import type { TableView } from "../table/table-view.ts";
 import { mergePlan } from "./merge-plan.ts";
 
-interface Input {
+interface Input extends MovedFile {
   readonly file: LiveFile;
   readonly deletes: readonly LiveFile[];
-  /** A 1 for each row that was not copied. */
-  readonly omitted: Uint8Array;
-  /** The position of its first copied row in the output. */
-  readonly start: number;
 }
 
 interface Merged {
@@ -57,6 +54,8 @@ export async function mergeFiles(table: Table, unreadable: Set<string>, signal: 
       return deletions && { isRewrite: true, files: outputs(), manifests, ...deletions };
     });
     isCommitted = committed !== null;
+    for (const { inputs, output } of merges)
+      if (output !== null) committed?.moves.add({ inputs, outputPath: output.file_path });
     return isCommitted;
   } finally {
     // A commit that is in doubt may have been applied, so its files must stay.
@@ -98,7 +97,7 @@ async function copy(
       }
       // The next file's reader reuses the memory of these columns.
       former = columns;
-      inputs.push({ file, deletes, omitted, start });
+      inputs.push({ file, path: file.file_path, deletes, omitted, start });
     }
     return { inputs, output: (await writer?.finish()) ?? null };
   } catch (error) {

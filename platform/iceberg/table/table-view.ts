@@ -27,6 +27,7 @@ import {
   type TableMetadata,
 } from "../format/index.ts";
 import { deletedRows } from "./deleted-rows.ts";
+import { FileMoves } from "./file-moves.ts";
 import { FileIndex, LiveFiles, liveFileOf, positionDeleteSchema } from "./live-files.ts";
 import { type Progress, progressOf } from "./progress.ts";
 
@@ -50,6 +51,9 @@ export interface TableUse {
 /** The files of the manifests that were read last. Manifests never change, so the views of a table share this. */
 export type ManifestCache = Map<string, FileIndex>;
 
+/** The views that share a cache are those of one opened table, and share its moves too. */
+const movesByCache = new WeakMap<ManifestCache, FileMoves>();
+
 export interface TracedTable extends LoadedTable {
   /** If no snapshot of the branch has the writer's offsets: what was found of the expired ones. */
   readonly expired?: Snapshot | undefined;
@@ -69,6 +73,7 @@ export class TableView implements LoadedTable {
   readonly properties: Properties;
   /** What the names of this writer's files begin with. The time of their making follows. */
   readonly filePrefix: string;
+  readonly moves: FileMoves;
   readonly #cache: ManifestCache;
   readonly #expired: Snapshot | undefined;
   #manifests: readonly Manifest[] | null = null;
@@ -86,6 +91,8 @@ export class TableView implements LoadedTable {
     this.use = use;
     this.ports = ports;
     this.#cache = cache;
+    this.moves = movesByCache.get(cache) ?? new FileMoves();
+    movesByCache.set(cache, this.moves);
     this.schema = currentSchema(metadata);
     this.head = headOf(metadata, use.branch);
     this.properties = { ...metadata.properties, ...use.properties };

@@ -22,14 +22,15 @@ import {
 } from "../format/index.ts";
 import { identityOf } from "../format/values.ts";
 import type { TableView } from "../table/table-view.ts";
-import { fileAt, fileNumbersMax, placeOf, positionAt, type RowPlace } from "./row-files.ts";
+import { IndexedFiles, type RowAddress } from "./indexed-files.ts";
+import { fileNumbersMax, placeOf, type RowPlace } from "./row-files.ts";
 
 /**
  * What the index describes. This entry is removed while the others are changed, so that a crash leaves no half index.
  */
 interface Indexed {
   /** The table's UUID and the ids of its key columns. */
-  readonly subject: string;
+  subject: string;
   snapshotId: string;
   /** The number that the next data file gets. */
   nextNumber: number;
@@ -37,11 +38,10 @@ interface Indexed {
   hasDuplicates: boolean;
 }
 
-/** UTF-8 has neither of these bytes, so no row's key begins with one. */
+/** UTF-8 lacks this byte, so no row's key begins with it. */
 const aboutKey = Buffer.of(0xff);
-/** With a file's number, the key of its location. Each has an entry of its own, so that a commit writes only new ones. */
-const pathPrefix = Buffer.of(0xfe);
-const pathKeyOf = (number: number): Buffer => Buffer.concat([pathPrefix, Buffer.from(String(number))]);
+/** Release 0.4 knows no forwards. It takes an index with this before its subject for another table's, and rebuilds it. */
+const forwardsTag = "forwards ";
 /** Format 3 has all locations in this one entry, together with what `aboutKey` has. */
 const formerAboutKey = Buffer.of(0);
 const keyCharactersMax = 256;
@@ -74,11 +74,11 @@ export async function forEachKey<Key>(view: TableView, keys: Iterable<Key>, visi
  * Converts an index of format 3 to today's entries. That spares an upgraded sink the reading of all its data files.
  * Format 3 had the description and all files' paths in one entry, and each has its own now.
  */
-function migrate(store: StateStore): void {
+function migrate(store: StateStore, files: IndexedFiles): void {
   const former = store.get(formerAboutKey);
   if (former == null) return;
   const [indexed, paths] = JSON.parse(former.toString()) as [Indexed, [number, string][]];
-  for (const [number, path] of paths) store.put(pathKeyOf(number), Buffer.from(path));
+  for (const [number, path] of paths) files.set(number, path);
   store.put(aboutKey, Buffer.from(JSON.stringify(indexed)));
   store.delete(formerAboutKey);
   store.commit();
@@ -87,28 +87,25 @@ function migrate(store: StateStore): void {
 export class KeyIndex {
   readonly keyIds: readonly number[];
   readonly #store: StateStore;
-  /** The locations of the data files by their numbers. An entry that names another number is outdated. */
-  readonly #paths = new Map<number, string>();
+  readonly #files: IndexedFiles;
   #indexed: Indexed | null;
 
   /** Opens the index in a store, and loads its description and the paths of its files. */
   constructor(store: StateStore, keyIds: readonly number[]) {
     this.#store = store;
     this.keyIds = keyIds;
-    migrate(store);
+    this.#files = new IndexedFiles(store);
+    migrate(store, this.#files);
     this.#indexed = JSON.parse(store.get(aboutKey)?.toString() ?? "null");
-    for (const { key, value } of store.prefix(pathPrefix))
-      this.#paths.set(Number(key.subarray(pathPrefix.length).toString()), value.toString());
+    if (this.#indexed?.subject.startsWith(forwardsTag))
+      this.#indexed.subject = this.#indexed.subject.slice(forwardsTag.length);
   }
 
   /** The rows of a key, the newest last. Another writer may have deleted one; it does no harm to delete it again. */
-  find(key: string): { readonly path: string; readonly position: number }[] {
+  find(key: string): RowAddress[] {
     assert(this.#indexed !== null, "the index has caught up before it is asked");
-    return this.#placesOf(Buffer.from(key)).map((place) => ({
-      // `#placesOf` returns only places whose file is known.
-      path: this.#paths.get(fileAt(place))!,
-      position: positionAt(place),
-    }));
+    // `#placesOf` returns only places that have an address.
+    return this.#placesOf(Buffer.from(key)).map((place) => this.#files.addressOf(place)!);
   }
 
   /**
@@ -123,6 +120,7 @@ export class KeyIndex {
     // File numbers are never reused, so the index is also rebuilt when half of them are used up.
     const reusable =
       this.#indexed?.subject === subject && this.#indexed.nextNumber < fileNumbersMax / 2 ? this.#indexed : null;
+    const moves = view.moves.take();
     if (reusable?.snapshotId === headId) return;
     const live = await view.files();
     const isChildOfIndexed = (snapshot: Snapshot): boolean => parentIdOf(snapshot) === reusable?.snapshotId;
@@ -138,14 +136,16 @@ export class KeyIndex {
       !mustRebuild && !indexed.hasDuplicates && history.every(({ summary }) => summary?.operation === "replace");
     await this.#change(indexed, headId, async () => {
       if (mustRebuild) this.#store.deleteRange({});
-      for (const [number, path] of this.#paths) if (mustRebuild || !live.data.has(path)) this.#setPath(number, null);
-      const indexedPaths = new Set(this.#paths.values());
+      // A rollback may have undone a merge.
+      for (const move of moves) if (!move.inputs.some(({ path }) => live.data.has(path))) this.#files.forward(move);
+      this.#files.keep((path) => !mustRebuild && live.data.has(path));
+      const indexedPaths = this.#files.paths;
       const schema = selected(view.schema, this.keyIds);
       const keyOf = keyReader(schema, this.keyIds);
       const added = [...live.data.values()].filter((file) => !indexedPaths.has(file.file_path));
       for (const file of added.sort((one, other) => one.sequence - other.sequence)) {
         const number = indexed.nextNumber++;
-        this.#setPath(number, file.file_path);
+        this.#files.set(number, file.file_path);
         const deleted = await view.deletedRows(file, live.deletes(file));
         const { columns, parts } = await openColumns(view.store, file, schema);
         for await (const { count, start } of parts)
@@ -176,7 +176,7 @@ export class KeyIndex {
       // The places in `keys` count the new files from 0, so adding this turns them into places of the index.
       const firstNewPlace = placeOf(indexed.nextNumber, 0);
       for (const file of files) {
-        this.#setPath(indexed.nextNumber, file.file_path);
+        this.#files.set(indexed.nextNumber, file.file_path);
         indexed.nextNumber++;
       }
       return forEachKey(view, keys, ([key, place]) =>
@@ -191,20 +191,10 @@ export class KeyIndex {
     this.#store.delete(aboutKey);
     await work();
     indexed.snapshotId = snapshotId;
-    this.#store.put(aboutKey, Buffer.from(JSON.stringify(indexed)));
+    const subject = (this.#files.hasForwards ? forwardsTag : "") + indexed.subject;
+    this.#store.put(aboutKey, Buffer.from(JSON.stringify({ ...indexed, subject })));
     this.#store.commit();
     this.#indexed = indexed;
-  }
-
-  /** Records the location of the data file with this number. Null forgets the file, which outdates all places in it. */
-  #setPath(number: number, path: string | null): void {
-    if (path === null) {
-      this.#paths.delete(number);
-      this.#store.delete(pathKeyOf(number));
-    } else {
-      this.#paths.set(number, path);
-      this.#store.put(pathKeyOf(number), Buffer.from(path));
-    }
   }
 
   /** The places of a key's rows, without those in files that the table no longer has. */
@@ -213,7 +203,7 @@ export class KeyIndex {
     const places: RowPlace[] = [];
     for (let at = 0; value !== null && at < value.length; at += 8) {
       const place = value.readDoubleLE(at);
-      if (this.#paths.has(fileAt(place))) places.push(place);
+      if (this.#files.addressOf(place) !== null) places.push(place);
     }
     return places;
   }
