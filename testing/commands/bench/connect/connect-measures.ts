@@ -12,6 +12,7 @@ import { FileCopyMeasure } from "./file-copy-measure.ts";
 import { LakeSinkMeasure } from "./lake-sink-measure.ts";
 import { MirrorMeasure } from "./mirror-measure.ts";
 import { MongodbChanges } from "./mongodb-measure.ts";
+import { QuietTablesMeasure } from "./quiet-tables-measure.ts";
 import { SearchSinkMeasure } from "./search-sink-measure.ts";
 import { TenConnectorsMeasure } from "./ten-connectors-measure.ts";
 
@@ -38,11 +39,12 @@ type Measures = readonly (new (options: ConnectMeasureOptions) => ConnectMeasure
 /** The measures by their names on the command line. */
 const measures = {
   connect: [FileCopyMeasure, MirrorMeasure, SearchSinkMeasure, LakeSinkMeasure, TenConnectorsMeasure],
-  cdc: [PostgresChanges, MariadbChanges, MysqlChanges, PostgresAvroChanges],
+  cdc: [PostgresChanges, MariadbChanges, MysqlChanges, PostgresAvroChanges, QuietTablesMeasure],
   "cdc-postgresql": [PostgresChanges],
   "cdc-mariadb": [MariadbChanges],
   "cdc-mysql": [MysqlChanges],
   "cdc-avro": [PostgresAvroChanges],
+  "cdc-tables": [QuietTablesMeasure],
   "cdc-mongodb": [MongodbChanges],
 } satisfies Record<string, Measures>;
 export const connectMeasureNames = Object.keys(measures) as readonly (keyof typeof measures)[];

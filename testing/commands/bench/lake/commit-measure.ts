@@ -26,7 +26,7 @@ const measuredCount = 200;
 const rowsInCommit = 10;
 const commitMsMax = 60_000;
 
-async function startCatalogProcess(bootstrap: string, warehouse: string) {
+export async function startCatalogProcess(bootstrap: string, warehouse: string) {
   const port = await freePort();
   const words = ["catalog", "start", "--bootstrap", bootstrap, "--port", `${port}`, "--set", `warehouse=${warehouse}`];
   const child = spawn(process.execPath, [join(projectDir, "bin", "blum"), ...words, "--log-level", "error"], {
