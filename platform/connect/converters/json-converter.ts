@@ -23,6 +23,7 @@ import type { Schema } from "../data/schema.ts";
 import { EnvelopeReader } from "./json-envelope.ts";
 import { decodeUtf8 } from "./json-text.ts";
 import { converterType } from "./settings.ts";
+import { weakPlan } from "./weak-plan.ts";
 
 const settings = definePluginSettings({
   "converter.type": converterType,
@@ -79,16 +80,18 @@ export const jsonConverter = defineConverter({
 });
 
 function withSchemas(options: JsonOptions, fixedSchema: Schema | null, cacheSize: number): RunningConverter {
-  const planOf = perSchema((schema) => ({
-    start: `{"schema":${schemaToJson(schema, options)},"payload":`,
-    write: jsonWriter(schema, options),
-  }));
+  const planOf = perSchema((schema) =>
+    weakPlan(() => ({
+      start: `{"schema":${schemaToJson(schema, options)},"payload":`,
+      write: jsonWriter(schema, options),
+    })),
+  );
   const envelopes = new EnvelopeReader(options, cacheSize);
   const fixed = fixedSchema === null ? null : { schema: fixedSchema, read: jsonReader(fixedSchema, options) };
   return {
     fromData({ schema, value }) {
       if (schema === null) return value === null ? null : `{"schema":null,"payload":${plainToJson(value)}}`;
-      const { start, write } = planOf(schema);
+      const { start, write } = planOf(schema)();
       return `${start}${written(schema, value, write)}}`;
     },
     toData(bytes) {

@@ -9,6 +9,7 @@ import { inexactNumber, type JsonReader, jsonReader } from "../data/json/read-pl
 import { schemaFromJson } from "../data/json/schema-json.ts";
 import type { Schema } from "../data/schema.ts";
 import { decodeUtf8 } from "./json-text.ts";
+import { weakPlan } from "./weak-plan.ts";
 
 interface KnownSchema {
   readonly schema: Schema;
@@ -40,7 +41,7 @@ export class EnvelopeReader {
   readonly #options: JsonOptions;
   readonly #schemasMax: number;
   /** The schemas that were read before, by their JSON text. */
-  readonly #schemas = new Map<string, KnownSchema>();
+  readonly #schemas = new Map<string, () => KnownSchema>();
   /**
    * The beginnings of earlier messages, with their schemas. The one that matched last is the first in the list, because the next message most often begins in
    * the same way.
@@ -112,23 +113,24 @@ export class EnvelopeReader {
       const { payload } = readPlain(text, this.#options.isStrict) as { readonly payload: unknown };
       return { schema: null, value: payload };
     }
-    const known = isLoose ? this.#schemaOf(envelope.schema!, text) : this.#prepare(envelope.schema!);
+    const known = isLoose ? this.#schemaOf(envelope.schema!, text) : this.#prepare(envelope.schema!)();
     return { schema: known.schema, value: known.read(envelope.payload) };
   }
 
-  #prepare(json: Json): KnownSchema {
+  #prepare(json: Json): () => KnownSchema {
     const schema = schemaFromJson(json)!;
-    return { schema, read: jsonReader(schema, this.#options) };
+    return weakPlan(() => ({ schema, read: jsonReader(schema, this.#options) }));
   }
 
   #schemaOf(json: Json, text: string): KnownSchema {
     const key = JSON.stringify(json);
-    let known = this.#schemas.get(key);
-    if (known === undefined) {
-      known = this.#prepare(json);
+    let plan = this.#schemas.get(key);
+    if (plan === undefined) {
+      plan = this.#prepare(json);
       if (this.#schemas.size >= this.#schemasMax) this.#schemas.clear();
-      this.#schemas.set(key, known);
+      this.#schemas.set(key, plan);
     }
+    const known = plan();
     this.#rememberStart(known, text);
     return known;
   }

@@ -1,6 +1,6 @@
 // The state stores on disk that hold the key indexes. They outlast their tasks, so that a restart reads no table again.
 import { readdirSync, rmSync } from "node:fs";
-import { join } from "node:path";
+import { join, sep } from "node:path";
 import { mebibyte } from "@blumfeld/core/base";
 import { dayMs } from "@blumfeld/core/java";
 import { FileDisk } from "@blumfeld/host/disk";
@@ -15,6 +15,8 @@ export interface IndexStore {
 
 const unusedMsMax = 7 * dayMs;
 const holderSilentMs = 60_000;
+/** The search for unused stores skips these, so that opening hundreds does not look at each again and again. */
+const openPaths = new Set<string>();
 /** All indexes of a process share their memory. */
 let shared: { readonly disk: FileDisk; readonly cache: BlockCache; readonly memtableBytes: MemtableRoom } | undefined;
 
@@ -35,7 +37,10 @@ export function openIndexStore(folder: string | null, name: string): IndexStore 
   disk.makePrivate(root);
   const lockOf = (path: string) => disk.lock(`${path}.lock`, holderSilentMs);
   const remove = (path: string): void => rmSync(path, { recursive: true, force: true });
-  for (const path of readdirSync(root).map((one) => join(root, one))) {
+  for (const entry of readdirSync(root)) {
+    if (entry.endsWith(".lock")) continue;
+    const path = `${root}${sep}${entry}`;
+    if (openPaths.has(path)) continue;
     const status = disk.status(path);
     const isUnused = status?.isDirectory === true && status.modifiedMs < Date.now() - unusedMsMax;
     const lock = isUnused ? lockOf(path) : null;
@@ -50,7 +55,9 @@ export function openIndexStore(folder: string | null, name: string): IndexStore 
     if (lock === null) continue;
     try {
       const store = openOrRebuild(path);
+      openPaths.add(path);
       const release = (isTrusted: boolean): void => {
+        openPaths.delete(path);
         if (!isTrusted) remove(path);
         lock.release();
       };

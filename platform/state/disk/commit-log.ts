@@ -18,7 +18,8 @@ export class CommitLog {
   readonly number: number;
   sizeBytes: number;
   readonly #file: DiskFile;
-  #buffer = Buffer.allocUnsafeSlow(64 * 1024);
+  /** It begins small, because a process may have hundreds of stores that hardly change. */
+  #buffer = Buffer.allocUnsafeSlow(1024);
   #at = 0;
 
   constructor(disk: Disk, path: string, number: number) {

@@ -17,10 +17,10 @@ const deleted = -1;
 /** A bit in the word that has the key's length. It is set if the entry was changed since the last commit. */
 const changedFlag = 1 << 30;
 const lengthMask = changedFlag - 1;
-const wordsMin = 4096;
+const wordsMin = 256;
 /** 4 GiB, the largest buffer that Node.js 20 makes. */
 const wordsMax = 2 ** 30;
-const slotsMin = 256;
+const slotsMin = 32;
 /**
  * How many new keys are sorted in one go. This takes less than 100 ms, in which nothing else runs. If fewer were sorted each time, they would have to be merged
  * more often.
