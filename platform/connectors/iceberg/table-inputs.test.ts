@@ -4,7 +4,7 @@ import { progressOf, recoveryProperty } from "@blumfeld/iceberg";
 import { expect, test } from "vitest";
 import { sinkSettings } from "./settings.ts";
 import { isRoutedByTopic } from "./table-inputs.ts";
-import { SinkLab } from "./test-support/sink-lab.ts";
+import { intervalMs, SinkLab } from "./test-support/sink-lab.ts";
 
 const byField = { "iceberg.tables": "", "iceberg.tables.dynamic-enabled": "true", "iceberg.tables.route-field": "to" };
 const byTopic = {
@@ -111,4 +111,21 @@ test("quiet tables take turns, each at least once a minute, and a rollback is st
   await lab.setBack("a.t11");
   for (let step = 0; step < 4; step++) await loadsAfter(1000);
   expect(await lab.ids("a.t11")).toEqual([1, 2]);
+});
+
+test("after a slow commit, the task takes records for half an interval", async () => {
+  const lab = new SinkLab();
+  const worker = await lab.start();
+  lab.produceIds([1]);
+  lab.before(/^commit/, () => {
+    lab.elapsedMs += intervalMs;
+  });
+  await worker.commit();
+  lab.produceIds([2]);
+  lab.elapsedMs += intervalMs / 2 - 1;
+  await worker.put();
+  expect(await lab.ids()).toEqual([1]);
+  lab.elapsedMs++;
+  await worker.put();
+  expect(await lab.ids()).toEqual([1, 2]);
 });

@@ -563,6 +563,8 @@ export class IcebergSinkTask implements SinkTask {
     this.#state = offsetsMatch ? "writing" : "rewinding";
     if (!offsetsMatch) return this.#onOffsetMismatch();
     this.#quietTurns.onLooked(due, clock.monotonicMs());
+    // After a slow commit, the next would be due at once, and so each would have only the records of one `put`.
+    this.#commitDueMs = Math.max(this.#commitDueMs, clock.monotonicMs() + this.#intervalMs / 2);
     const held = new Set(targets.flatMap(({ sink }) => [...sink.damage.heldInputs]));
     for (const input of inputs) if (!held.has(input.name)) input.stored = input.position;
     this.#context.requestCommit();
