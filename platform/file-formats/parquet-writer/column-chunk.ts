@@ -59,8 +59,9 @@ export function writeChunk(
 }
 
 /** Where each value begins in the column's bytes. */
-function startsOf({ valueCount, view, width }: FlatColumn): Int32Array {
+function startsOf({ isConstant, valueCount, view, width }: FlatColumn): Int32Array {
   const starts = new Int32Array(valueCount);
+  if (isConstant) return starts;
   for (let at = 0, start = 0; at < valueCount; at++) {
     starts[at] = start;
     start += width || lengthBytes + view.getInt32(start, true);

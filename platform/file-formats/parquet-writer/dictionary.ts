@@ -27,6 +27,10 @@ const sizeAt = ({ view, width }: FlatColumn, start: number): number =>
  */
 export function dictionaryOf(column: FlatColumn, starts: Int32Array): Dictionary | null {
   if (starts.length === 0 || column.physical === "BOOLEAN") return null;
+  if (column.isConstant) {
+    const page = column.bytes.subarray(0, column.usedBytes);
+    return { starts: Int32Array.of(0), indexes: new Int32Array(starts.length), indexBits: 0, page };
+  }
   const entries = new Int32Array(Math.min(starts.length, entriesMax));
   const slotBits = 33 - Math.clz32(entries.length - 1);
   /** The number of an entry plus one, or 0 for a free slot. At most half of them are taken. */

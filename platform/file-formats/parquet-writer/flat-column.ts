@@ -30,6 +30,8 @@ export class FlatColumn {
   /** How many rows are not null. */
   valueCount = 0;
   nullRows: number[] = [];
+  /** Whether all rows have the one value that `bytes` has. */
+  isConstant = false;
   readonly #isOptional: boolean;
 
   constructor(element: SchemaElement) {
@@ -94,11 +96,20 @@ export class FlatColumn {
     for (; from < end; from++, at++) view.setUint8(at, source.getUint8(from));
   }
 
+  /** Gives an empty column this many rows with one text, which is stored once. Nothing may be added until `clear`. */
+  fill(text: string, rowCount: number): void {
+    assert(this.rowCount === 0, "only an empty column is filled");
+    this.add(text);
+    this.valueCount = rowCount;
+    this.isConstant = true;
+  }
+
   /** Keeps the memory for the next values. */
   clear(): void {
     this.usedBytes = 0;
     this.valueCount = 0;
     this.nullRows = [];
+    this.isConstant = false;
   }
 
   /** Adds a value that has the column's physical type. Returns false, and adds nothing, if it has another form. */

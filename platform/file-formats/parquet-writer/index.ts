@@ -2,4 +2,4 @@
 export type { ChunkStatistics } from "./chunk-statistics.ts";
 export { FlatColumn, widthOf } from "./flat-column.ts";
 export { ParquetFile } from "./parquet-file.ts";
-export { RowGroup, type RowSource } from "./row-group.ts";
+export { groupRowsMax, RowGroup, type RowSource } from "./row-group.ts";

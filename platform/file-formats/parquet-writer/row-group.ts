@@ -5,7 +5,7 @@ import { parquetSizeOf } from "../parquet/index.ts";
 import { FlatColumn } from "./flat-column.ts";
 
 /** A row group is encoded in one go, which blocks the event loop, so its size decides how long other work waits. */
-const groupRowsMax = 10_000;
+export const groupRowsMax = 10_000;
 const groupBytesMax = 8 * mebibyte;
 
 type Convert = (value: unknown) => unknown;

@@ -26,7 +26,7 @@ import {
   sequenceOf,
   type TableMetadata,
 } from "../format/index.ts";
-import { deletedRows } from "./deleted-rows.ts";
+import { deletedRows, writePositions } from "./deleted-rows.ts";
 import { FileMoves } from "./file-moves.ts";
 import { FileIndex, LiveFiles, liveFileOf, positionDeleteSchema } from "./live-files.ts";
 import { type Progress, progressOf } from "./progress.ts";
@@ -185,11 +185,7 @@ export class TableView implements LoadedTable {
       partition,
       specId,
     });
-    const sorted = Float64Array.from(positions).sort();
-    function* distinctRows() {
-      for (const [at, position] of sorted.entries()) if (position !== sorted[at - 1]) yield [path, BigInt(position)];
-    }
-    await file.write(distinctRows());
+    await writePositions(file, path, positions);
     return { ...(await file.finish()), content: contents.positionDeletes, referenced_data_file: path };
   }
 
