@@ -1,6 +1,7 @@
 // Reads the captured tables for `blum verify`. Values are read exactly, whatever the connector's settings make of them
 // in records, so a setting that rounds shows as a difference.
 import type { CapturedTables, Cell, Config, RowsRequest, SourceTable, WriteCell } from "@blumfeld/connect";
+import { systemTimers } from "@blumfeld/host/process";
 import { type Column, KeyChoice, TableChoice, type TableId, TopicNames, tableText } from "../cdc/index.ts";
 import { comparedColumns, integersOf, isReadAgain } from "../compare/columns.ts";
 import { Database, type Session } from "./base/database.ts";
@@ -9,6 +10,7 @@ import { readPosition } from "./base/position.ts";
 import { isOn, publicationOf, valueModes } from "./base/settings.ts";
 import { quoted, tableSql } from "./base/sql.ts";
 import { TypeCatalog } from "./base/type-catalog.ts";
+import { yielding } from "./base/yielding.ts";
 import { chooseTables } from "./catalog/partitions.ts";
 import { readPublication } from "./catalog/publication.ts";
 import { guardedTables } from "./catalog/row-security.ts";
@@ -61,7 +63,10 @@ async function openTable(session: Session, config: Config, facts: TableFacts): P
     skipped,
     key: new KeyChoice(config["message.key.columns"]).of(table),
     rowsEstimate: facts.rowCount || null,
-    read: (request) => read(session, facts, exact.columns, request),
+    read: (request) =>
+      yielding({ database: new Database(config), session, timers: systemTimers }, () =>
+        read(session, facts, exact.columns, request),
+      ),
     isReadAgain: (offset) => isReadAgain(facts, offset),
     async mark() {
       const [row] = await session.query<{ lsn: string }>(

@@ -1,19 +1,28 @@
 // Checks whether a PostgreSQL database is ready for a connector: settings, privileges, keys of tables, replication slots. Changes nothing.
+import type { Config } from "@blumfeld/connect";
 import { type DatabaseCheck, type DatabaseFinding, fine, lacking, listing } from "../cdc/finding.ts";
 import { TableChoice, type TableId } from "../cdc/index.ts";
 import { placeholderOf } from "../cdc/types/stand-ins.ts";
 import { Database, type Session } from "./base/database.ts";
-import { valueModes } from "./base/settings.ts";
-import { literal, quoted } from "./base/sql.ts";
+import { publicationOf, valueModes } from "./base/settings.ts";
+import { literal, quoted, tableSql } from "./base/sql.ts";
 import { TypeCatalog } from "./base/type-catalog.ts";
 import { chooseTables } from "./catalog/partitions.ts";
-import { readPublication } from "./catalog/publication.ts";
+import { type Publication, readPublication } from "./catalog/publication.ts";
+import { type Refusal, readRefusals } from "./catalog/refusals.ts";
 import { guardedTables } from "./catalog/row-security.ts";
 import { namesOf, TableCatalog, type TableFacts } from "./catalog/tables.ts";
+import { type Provider, type Standing, settingAdvice, standingOf } from "./check-providers.ts";
+import { migrationFindings, readyFindings, refusalFindings } from "./check-writes.ts";
+import { guardModeOf } from "./guard/withdrawal.ts";
 
 const keptBytesNoticed = 1024 ** 3;
+const ownPublication = { "publication.autocreate.mode": "filtered", "blumfeld.resync.mode": "auto" };
 
-export const checkPostgres: DatabaseCheck = async (url, { publishes = false, tables: included }) => {
+const isLeftAlone = (source: Config): boolean =>
+  source["publication.autocreate.mode"]?.trim().toLowerCase() === "disabled";
+
+export const checkPostgres: DatabaseCheck = async (url, { publishes = false, source = {}, tables: included }) => {
   const config = {
     "database.hostname": url.hostname.replace(/^\[(.*)\]$/, "$1") || "localhost",
     "database.port": url.port || "5432",
@@ -28,23 +37,53 @@ export const checkPostgres: DatabaseCheck = async (url, { publishes = false, tab
     const catalog = new TableCatalog({ session, types: new TypeCatalog(session), modes: valueModes(config) });
     const choice = new TableChoice({ config, namespaceWord: "schema", isBuiltIn: () => false });
     const all = await catalog.all();
-    const choosing = { has: (table: TableId) => choice.has(table), publication: null };
+    const standing = await standingOf(session);
+    const name = publicationOf(source);
+    const ready = publishes ? await readyPublication(session, source) : null;
+    const choosing = { has: (table: TableId) => choice.has(table), publication: ready };
+    const isSent = ({ oid }: TableFacts): boolean => ready?.tables.has(oid) ?? true;
+    const chosen = chooseTables(all, { ...choosing, isViaRoot: true });
     // A partitioned table may be read as one or by its partitions, so both are checked.
-    const tables = [...new Set([false, true].flatMap((isViaRoot) => chooseTables(all, { ...choosing, isViaRoot })))];
-    return [
-      ...(await checkServer(session)),
-      ...(await checkUser(session, tables, publishes)),
-      ...(publishes ? await checkOwner(session, tables) : []),
+    const tables = [...new Set([...chooseTables(all, { ...choosing, isViaRoot: false }), ...chosen])].filter(isSent);
+    const refusals = await readRefusals(session, name);
+    // A publication that the connector makes sends stored generated columns.
+    const isOwn = publishes && ready === null;
+    const refusing = tables
+      .flatMap(({ oid }) => refusals.get(oid) ?? [])
+      .filter(({ reason }) => !isOwn || reason !== "stored");
+    const common = [
+      ...(await checkServer(session, standing.provider)),
+      ...(await checkUser(session, standing, tables, publishes)),
+      ...(isOwn ? await checkOwner(session, tables, source) : []),
       ...(await checkRowSecurity(session, tables)),
-      ...(publishes ? [] : await checkPublications(session, tables)),
-      ...checkTables(tables),
-      ...(publishes ? [...checkKeyless(tables), listing(chooseTables(all, { ...choosing, isViaRoot: true }))] : []),
-      ...(publishes ? [] : [...(await checkOldRows(catalog, tables)), ...(await checkSlots(session))]),
+      ...(isOwn ? [] : await checkPublications(session, tables, ready?.name)),
+      ...checkTables(tables, refusing, ready !== null),
+    ];
+    if (!publishes) return [...common, ...(await checkOldRows(catalog, tables)), ...(await checkSlots(session))];
+    const wanted = isOwn ? guardModeOf({ ...ownPublication, ...source }) : "off";
+    const mode = wanted === "trigger" && !standing.mayCreateTriggers ? "poll" : wanted;
+    const unpublished = chosen.filter((table) => !isSent(table));
+    return [
+      ...common,
+      ...(isOwn ? [] : readyFindings(name, unpublished, included !== undefined)),
+      ...migrationFindings(mode, session.version, tables),
+      ...checkKeyless(tables),
+      listing(chosen.filter(isSent)),
     ];
   } finally {
     await session.close();
   }
 };
+
+/** The connector's publication, if it exists and the connector cannot or must not change it. */
+async function readyPublication(session: Session, source: Config): Promise<Publication | null> {
+  const name = publicationOf(source);
+  const changeable = await session.query(
+    "SELECT FROM pg_catalog.pg_publication WHERE pubname = $1 AND pg_has_role(pubowner, 'USAGE') AND NOT puballtables",
+    [name],
+  );
+  return changeable.length > 0 && !isLeftAlone(source) ? null : readPublication(session, name);
+}
 
 async function settingsOf(session: Session, names: readonly string[]): Promise<Map<string, string>> {
   const rows = await session.query<{ name: string; setting: string }>(
@@ -54,7 +93,7 @@ async function settingsOf(session: Session, names: readonly string[]): Promise<M
   return new Map(rows.map(({ name, setting }) => [name, setting]));
 }
 
-async function checkServer(session: Session): Promise<DatabaseFinding[]> {
+async function checkServer(session: Session, provider: Provider | undefined): Promise<DatabaseFinding[]> {
   const findings: DatabaseFinding[] = [];
   const version = Math.floor(session.version / 10_000);
   findings.push(
@@ -69,10 +108,12 @@ async function checkServer(session: Session): Promise<DatabaseFinding[]> {
   findings.push(
     level === "logical"
       ? fine("log level", "wal_level is logical")
-      : lacking("problem", "log level", `wal_level is ${level}, so the log does not have the rows`, {
-          sql: ["ALTER SYSTEM SET wal_level = 'logical';"],
-          nextStep: "Restart the server afterwards",
-        }),
+      : lacking(
+          "problem",
+          "log level",
+          `wal_level is ${level}, so the log does not have the rows`,
+          settingAdvice(provider, "wal_level = 'logical'", provider?.logical),
+        ),
   );
   const [used] = await session.query(
     "SELECT (SELECT count(*) FROM pg_catalog.pg_replication_slots)::text AS slots, (SELECT count(*) FROM pg_catalog.pg_stat_replication)::text AS senders",
@@ -83,7 +124,7 @@ async function checkServer(session: Session): Promise<DatabaseFinding[]> {
   ] as const) {
     const limit = Number(settings.get(name));
     const text = `${count} of ${limit} are used (${name})`;
-    const more = { sql: [`ALTER SYSTEM SET ${name} = ${limit + 10};`], nextStep: "Restart the server afterwards" };
+    const more = settingAdvice(provider, `${name} = ${limit + 10}`);
     findings.push(Number(count) < limit ? fine("room", text) : lacking("problem", "room", text, more));
   }
   return findings;
@@ -91,25 +132,30 @@ async function checkServer(session: Session): Promise<DatabaseFinding[]> {
 
 async function checkUser(
   session: Session,
+  { mayReplicate, provider }: Standing,
   tables: readonly TableFacts[],
   publishes: boolean,
 ): Promise<DatabaseFinding[]> {
   const [user] = await session.query(
-    `SELECT rolname AS name, (rolreplication OR rolsuper)::text AS replicates, rolsuper::text AS super,
+    `SELECT rolname AS name, rolsuper::text AS super,
        has_database_privilege(current_database(), 'CREATE')::text AS creates, current_database() AS database
      FROM pg_catalog.pg_roles WHERE rolname = current_user`,
   );
   const name = quoted(user?.name ?? "");
   const findings: DatabaseFinding[] = [];
   findings.push(
-    user?.replicates === "true"
-      ? fine("rights", `${user.name} may replicate`)
+    mayReplicate
+      ? fine("rights", `${user?.name} may replicate`)
       : lacking("problem", "rights", `${user?.name} may not read the log`, {
-          sql: [`ALTER ROLE ${name} REPLICATION;`],
+          sql: [
+            provider?.replicationRole
+              ? `GRANT ${provider.replicationRole} TO ${name};`
+              : `ALTER ROLE ${name} REPLICATION;`,
+          ],
         }),
   );
   const readable = await session.query<{ oid: string }>(
-    "SELECT oid::text AS oid FROM pg_catalog.pg_class WHERE relkind IN ('r', 'p') AND has_table_privilege(oid, 'SELECT')",
+    "SELECT oid::text AS oid FROM pg_catalog.pg_class WHERE relkind IN ('r', 'p') AND has_table_privilege(oid, 'SELECT') AND has_schema_privilege(relnamespace, 'USAGE')",
   );
   const known = new Set(readable.map(({ oid }) => Number(oid)));
   const closed = tables.filter(({ oid }) => !known.has(oid));
@@ -145,7 +191,16 @@ async function checkUser(
 }
 
 /** Whether the user may create a publication, and add these tables to it. */
-async function checkOwner(session: Session, tables: readonly TableFacts[]): Promise<DatabaseFinding[]> {
+async function checkOwner(session: Session, tables: readonly TableFacts[], source: Config): Promise<DatabaseFinding[]> {
+  const publication = publicationOf(source);
+  const list = tables
+    .filter(({ parent }) => !tables.some(({ oid }) => oid === parent))
+    .map(tableSql)
+    .join(", ");
+  const options = `publish_via_partition_root = true${session.version >= 180_000 ? ", publish_generated_columns = stored" : ""}`;
+  const creation = [`CREATE PUBLICATION ${quoted(publication)}${list && ` FOR TABLE ${list}`} WITH (${options});`];
+  if (isLeftAlone(source))
+    return [lacking("problem", "publication", `there is no publication ${publication}`, { sql: creation })];
   const [user] = await session.query<Record<"name" | "database" | "creates", string>>(
     "SELECT current_user AS name, current_database() AS database, has_database_privilege(current_database(), 'CREATE')::text AS creates",
   );
@@ -164,8 +219,8 @@ async function checkOwner(session: Session, tables: readonly TableFacts[]): Prom
   const oids = new Set(foreign.map(({ oid }) => Number(oid)));
   const owners = [...new Set(foreign.map(({ owner }) => owner))].join(", ");
   const text = `only their owner may publish ${namesOf(tables.filter(({ oid }) => oids.has(oid)))}`;
-  const nextStep = `Connect as the owner (${owners}) or a member of that role, or leave the tables out with --tables`;
-  return [...findings, lacking("problem", "publication", text, { nextStep })];
+  const nextStep = `Connect as the owner (${owners}) or a member of that role, or leave the tables out with --tables. Or let the owner create the publication; the user then only has to read`;
+  return [...findings, lacking("problem", "publication", text, { nextStep, sql: creation })];
 }
 
 function checkKeyless(tables: readonly TableFacts[]): DatabaseFinding[] {
@@ -190,11 +245,16 @@ async function checkRowSecurity(session: Session, tables: readonly TableFacts[])
 }
 
 /** Finds the publications that send only a part of the changes of these tables. */
-async function checkPublications(session: Session, tables: readonly TableFacts[]): Promise<DatabaseFinding[]> {
+async function checkPublications(
+  session: Session,
+  tables: readonly TableFacts[],
+  only?: string,
+): Promise<DatabaseFinding[]> {
   const findings: DatabaseFinding[] = [];
   for (const { name } of await session.query<{ name: string }>(
     "SELECT pubname AS name FROM pg_catalog.pg_publication ORDER BY 1",
   )) {
+    if (only !== undefined && name !== only) continue;
     const publication = await readPublication(session, name);
     const sent = tables.filter(({ oid }) => publication?.tables.has(oid));
     if (publication === null || sent.length === 0) continue;
@@ -219,24 +279,16 @@ async function checkPublications(session: Session, tables: readonly TableFacts[]
 const fullIdentity = (table: TableFacts): string =>
   `ALTER TABLE ${quoted(table.namespace)}.${quoted(table.name)} REPLICA IDENTITY FULL;`;
 
-function checkTables(tables: readonly TableFacts[]): DatabaseFinding[] {
+/** `isPublished`: whether an administrator's publication has the tables, so that the connector makes nothing worse. */
+function checkTables(
+  tables: readonly TableFacts[],
+  refusing: readonly Refusal[],
+  isPublished: boolean,
+): DatabaseFinding[] {
   if (tables.length === 0)
     return [lacking("warning", "tables", "no table is chosen", { nextStep: "Check the names given with --tables" })];
-  const keyless = tables.filter(
-    ({ hasPrimaryKey, identity, kind }) => kind !== "p" && (identity === "n" || (identity === "d" && !hasPrimaryKey)),
-  );
-  if (keyless.length === 0) return [fine("keys", `the log can name the rows of all ${tables.length} tables`)];
-  return [
-    lacking(
-      "problem",
-      "keys",
-      `updates and deletes would be refused for ${namesOf(keyless)}, which have no primary key`,
-      {
-        sql: keyless.map(fullIdentity),
-        nextStep: "A primary key is better still: it also becomes the records' key",
-      },
-    ),
-  ];
+  if (refusing.length === 0) return [fine("keys", `the log can name the rows of all ${tables.length} tables`)];
+  return refusalFindings(refusing).map((finding) => (isPublished ? { ...finding, level: "warning" } : finding));
 }
 
 /** Finds the tables whose rows cannot be rebuilt from their changes by key, as SQL jobs do, unless the log has old rows. */

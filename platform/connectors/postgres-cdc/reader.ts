@@ -18,29 +18,20 @@ import {
 import { Database, endClient, type Session } from "./base/database.ts";
 import { FollowedHistory, type History } from "./base/history.ts";
 import { readPosition, type StoredPosition, snapshotOffset } from "./base/position.ts";
-import { isFiltered, isOn, publicationOf, valueModes } from "./base/settings.ts";
+import { isOn, publicationOf, valueModes } from "./base/settings.ts";
 import { TypeCatalog } from "./base/type-catalog.ts";
 import { KnownKeys } from "./catalog/known-keys.ts";
-import { chooseTables } from "./catalog/partitions.ts";
-import { type Publication, readPublication } from "./catalog/publication.ts";
-import { TableCatalog, type TableFacts } from "./catalog/tables.ts";
+import { readPublication } from "./catalog/publication.ts";
+import { TableCatalog } from "./catalog/tables.ts";
 import { findFork } from "./reading/find-fork.ts";
 import { followLog } from "./reading/follow-log.ts";
 import { keptLogReport, SlotOverflow } from "./reading/kept-log.ts";
-import { lockAllOrNone } from "./reading/locks.ts";
 import { Outbox } from "./reading/outbox.ts";
+import { preparePublication, startPolling, tablesToPublish } from "./reading/publishing.ts";
 import { tableRecordsOf } from "./reading/read-again.ts";
-import { chosenTables, type Running, withSignalTable } from "./reading/running.ts";
+import { chosenTables, type Running } from "./reading/running.ts";
 import { noticeSetup } from "./reading/setup-notices.ts";
-import {
-  type CreatedSlot,
-  createSlot,
-  identitySql,
-  mayBeShared,
-  publicationSql,
-  type SlotFacts,
-  slotFacts,
-} from "./reading/slot.ts";
+import { type CreatedSlot, createSlot, type SlotFacts, slotFacts } from "./reading/slot.ts";
 import { locksAtOnce, TableAltered } from "./reading/snapshot-guard.ts";
 import { readFirst } from "./reading/snapshots.ts";
 import { PostgresSource } from "./reading/source.ts";
@@ -61,8 +52,6 @@ export interface PostgresReaderOptions {
 
 /** If the creation of a replication slot takes longer than this, the task's status says why. */
 const slotMsNoticed = 5000;
-/** A little above the default `deadlock_timeout`, after which autovacuum gives its lock to a waiting statement. */
-const setupLockMsMax = 1200;
 const slotReleaseMsMax = 10_000;
 const slotReleaseCheckMs = 100;
 
@@ -89,6 +78,8 @@ export class PostgresReader implements ChangeReader {
 
   async run(run: ReaderRun): Promise<void> {
     const timer = setInterval(() => void this.#measureSlot(), slotCheckMs);
+    const stopPolling =
+      this.#options.isDryRun === true ? null : startPolling({ ...this.#options, database: this.#database });
     try {
       await this.#disconnect();
       await this.#run(run);
@@ -101,6 +92,7 @@ export class PostgresReader implements ChangeReader {
       throw this.#database.explain(error);
     } finally {
       clearInterval(timer);
+      stopPolling?.();
     }
   }
 
@@ -139,7 +131,7 @@ export class PostgresReader implements ChangeReader {
     const outbox = (config["blumfeld.outbox.table"] ?? "").trim();
     if (outbox !== "") await new Outbox(session, outbox).create();
     const publication = await readPublication(session, publicationOf(config));
-    const tables = await this.#tablesToPublish(running, publication);
+    const tables = await tablesToPublish(running, publication);
     checkTableCount(config, tables.length, running.logger);
     if (outbox !== "" && !tables.some((table) => TableCatalog.nameOf(table) === outbox))
       throw new Error(
@@ -150,7 +142,7 @@ export class PostgresReader implements ChangeReader {
     run.resyncs.open(tableRecordsOf(running));
     // This look comes before the publication is changed, so that it shows which tables the publication has lacked.
     if (stored?.isUnfinished === false) await watch.check();
-    await this.#prepare(running, publication, tables);
+    await preparePublication(running, publication, tables);
     const slot = await slotFacts(session, this.#slot);
     const plan = await this.#plan(running, watch, stored, slot);
     if (plan.isFollowed) await noticeSetup(running);
@@ -164,11 +156,16 @@ export class PostgresReader implements ChangeReader {
     let from: StoredPosition | null = stored;
     if (plan.reads === "snapshot") {
       await sleep(systemTimers, Number(config["snapshot.delay.ms"] ?? 0), signal);
-      const end = await readFirst(running, tables, { created, slot, watch }).catch(async (error: unknown) => {
-        // No row has been sent, so a new slot can begin exactly where the next snapshot ends.
-        if (error instanceof TableAltered && created !== null && locksAtOnce(running)) await this.#dropNewSlot(session);
-        throw error;
-      });
+      // Any further command on the slot's connection ends the export of its snapshot.
+      const endExport = async () => this.#replication?.query("IDENTIFY_SYSTEM");
+      const end = await readFirst(running, tables, { created, endExport, slot, watch }).catch(
+        async (error: unknown) => {
+          // No row has been sent, so a new slot can begin exactly where the next snapshot ends.
+          if (error instanceof TableAltered && created !== null && locksAtOnce(running))
+            await this.#dropNewSlot(session);
+          throw error;
+        },
+      );
       records.startAt(end);
       from = readPosition(end);
       await sleep(systemTimers, Number(config["streaming.delay.ms"] ?? 0), signal);
@@ -271,37 +268,6 @@ export class PostgresReader implements ChangeReader {
     };
     running.records.positions.push(() => keys.position());
     return running;
-  }
-
-  /** If the connector decides what its publication has, the tables that it has now do not count. */
-  async #tablesToPublish(running: Running, publication: Publication | null): Promise<TableFacts[]> {
-    const { catalog, choice, config } = running;
-    if (!isFiltered(config) || publication?.isForAllTables === true) return chosenTables(running);
-    const isViaRoot = isOn(config, "publish.via.partition.root") || publication?.isViaRoot === true;
-    const has = (table: TableId): boolean => choice.has(table);
-    const tables = chooseTables(await catalog.all(), { has, isViaRoot, publication: null });
-    // Publishing a table without a key would make the updates and deletes of its application fail.
-    const isHarmless = ({ hasIdentity, oid }: TableFacts): boolean =>
-      hasIdentity === true || publication?.tables.has(oid) === true;
-    return running.resyncs.isAutomatic
-      ? tables.filter((table) => isHarmless(table) || identitySql(config, [table]).length > 0)
-      : tables;
-  }
-
-  /** Creates or changes the publication, and sets the tables' replica identities. */
-  async #prepare(running: Running, publication: Publication | null, tables: readonly TableFacts[]): Promise<void> {
-    const { config, logger, session } = running;
-    const published = await withSignalTable(running, tables);
-    const isShared = await mayBeShared(session, this.#slot);
-    const statements = [...publicationSql(publication, config, published, isShared), ...identitySql(config, tables)];
-    const timeoutMs = Number(config["database.query.timeout.ms"] ?? 600_000);
-    const attempts = { session, timers: systemTimers, waitMs: setupLockMsMax, timeoutMs };
-    for (const statement of statements) {
-      logger.info({ statement }, "the connector prepares the database");
-      await session.query("BEGIN");
-      await lockAllOrNone(attempts, () => session.query(statement));
-      await session.query("COMMIT");
-    }
   }
 
   async #prepareSlot({ session, signal }: Running, plan: StartPlan): Promise<CreatedSlot | null> {

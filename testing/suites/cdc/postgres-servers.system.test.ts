@@ -96,8 +96,21 @@ describe("a migration during the snapshot", () => {
     `ALTER TABLE ${table} ALTER v TYPE smallint; INSERT INTO ${table} VALUES (3, 3)`;
   const rows = [1, 2, 3].map((id) => ({ id, v: id }));
 
-  test("waits for it by default", async () => {
-    const { proceed, reading } = await held("waits");
+  test.each([
+    ["altered", rewrite("altered_b"), rows],
+    ["indexed", "CREATE INDEX CONCURRENTLY ON indexed_b (v)", rows.slice(0, 2)],
+  ])("does not wait for it by default: %s", async (name, migration, expected) => {
+    const { proceed, reading } = await held(name);
+    await using _ = reading;
+    const other = await runs.connect();
+    await other.query(migration);
+    await Promise.all([proceed(), other.end()]);
+    await expect(reading.catchUp()).rejects.toThrow("was waiting for its locks");
+    expect((await reading.catchUpPatiently()).rebuilt(`${name}_b`)).toEqual(expected);
+  });
+
+  test("waits for it if the user wants that", async () => {
+    const { proceed, reading } = await held("waits", { "snapshot.locking.mode": "hold" });
     await using _ = reading;
     const other = await runs.connect();
     const migrated = other.query(rewrite("waits_b"));

@@ -188,7 +188,7 @@ export const postgresSettings = definePluginSettings({
   ),
   "snapshot.locking.mode": pluginSetting(
     string("shared", low),
-    "shared: a snapshot locks all its tables against ALTER TABLE and TRUNCATE when it begins. none: it locks each when it reads it, and begins again if one was altered before. Writers are never blocked.",
+    "shared: a snapshot locks all its tables against ALTER TABLE and TRUNCATE when it begins. none: it locks each when it reads it, and begins again if one was altered before. With both, it gives way to a statement that waits for it. hold: like shared, but it keeps its locks for as long as it reads rows.",
     display("Snapshot", "Snapshot locking mode"),
   ),
   "read.only": pluginSetting(
@@ -231,6 +231,11 @@ export const postgresSettings = definePluginSettings({
     list(null, medium),
     "The prefixes of logical messages that do not. Not together with message.prefix.include.list.",
     display("Filters", "Exclude Logical Decoding Message Prefixes"),
+  ),
+  "blumfeld.publication.guard": pluginSetting(
+    string("auto", low, oneOfAnyCase("auto", "trigger", "poll", "off")),
+    "With publication.autocreate.mode=filtered: how a table leaves the publication if it would refuse updates and deletes there. poll: the connector checks every second. trigger: it also creates event triggers if it may, which act within the migration. auto: trigger with blumfeld.resync.mode=auto, otherwise off.",
+    connection("Publication guard"),
   ),
   "blumfeld.outbox.table": pluginSetting(
     string(null, medium),

@@ -45,8 +45,8 @@ export function hasLoggedValues({
   file,
 }: Pick<TableShape, "columnCount" | "columns" | "file">): boolean {
   // A partitioned table has no file, and its partitions keep a constant default by themselves.
-  const isFilledLater = ({ hasMissing, isFilled, xid }: ColumnShape): boolean =>
-    hasMissing === true || (file === 0 && isFilled === true && xid !== columns[0]!.xid);
+  const isFilledLater = ({ generated, hasMissing, isFilled, xid }: ColumnShape): boolean =>
+    hasMissing === true || ((file === 0 || generated === "v") && isFilled === true && xid !== columns[0]!.xid);
   return columns.length === columnCount && !columns.some(isFilledLater);
 }
 
@@ -72,7 +72,7 @@ export function lossesBetween(id: TableId, before: TableShape, after: TableShape
     const old = known.get(column.number);
     if (old !== undefined) losses.push(...alteredLosses(id, old, column, isRewritten));
     else if (column.number <= before.columnCount) losses.push(columnIncluded(id, column.name));
-    else if (column.hasMissing === true) losses.push(columnFilled(id, column.name));
+    else if (column.hasMissing === true || column.generated === "v") losses.push(columnFilled(id, column.name));
     // A default such as random() is written to each row at once. A partition keeps a constant one by itself.
     else if (isRewritten) losses.push(columnFilled(id, column.name, column.isFilled ? "missing" : "doubtful"));
     else if (column.isFilled && after.parts.length > 0) losses.push(columnFilled(id, column.name, "doubtful"));
@@ -111,6 +111,10 @@ function alteredLosses(id: TableId, old: ColumnShape, column: ColumnShape, isRew
   // Any rewrite stores the default in the rows that are older than the column, and notes that in the column's entry.
   const isConverted = isRewritten && old.xid !== column.xid && !(isSameType && old.hasMissing);
   const doubtful = (text: string): Loss[] => [columnLoss(id, name, text, "doubtful")];
+  if (old.expression !== undefined && old.expression !== column.expression)
+    return doubtful(
+      `The generated column ${name} of ${tableText(id)} has a new expression, but existing records have the old values.`,
+    );
   const label = isSameType ? old.labels?.find((each, at) => column.labels?.[at] !== each) : undefined;
   if (label !== undefined)
     return doubtful(

@@ -17,6 +17,10 @@ export interface ColumnShape {
   readonly hasMissing?: true;
   /** Set if the column has a default or is NOT NULL. */
   readonly isFilled?: true;
+  /** Set for a generated column: `s` if it is stored, `v` if it is virtual. */
+  readonly generated?: string;
+  /** The OID of a virtual column's expression. Another one changes all values, although no row is written. */
+  readonly expression?: number;
   /** The values of an enumeration, also in an array or a domain, in the order of their creation. */
   readonly labels?: readonly string[];
 }
@@ -38,6 +42,8 @@ export interface CatalogTable extends TableOutline {
    * Whether the log can name its rows. Otherwise PostgreSQL refuses updates and deletes once the table is published.
    */
   readonly hasIdentity: boolean;
+  /** See `TableFacts.identity`. */
+  readonly identity: string;
   readonly isLogged: boolean;
   /** Whether it is a partition that existed before it became one, and so may have brought rows. */
   readonly wasAttached: boolean;
@@ -82,18 +88,21 @@ const wasTruncatedSql = `EXISTS (SELECT FROM pg_catalog.pg_index x JOIN pg_catal
 /** Reads all tables, or only the one with this OID. The query waits for no lock on a table. */
 export async function readCatalog(session: Session, publication: string, oid?: number): Promise<CatalogState> {
   const hasMissing = session.version >= 110_000 ? "a.atthasmissing" : "false";
+  const generated = session.version >= 120_000 ? "a.attgenerated::text" : "''";
   const [row] = await session.query<{ seen: string; tables: string }>(
     `SELECT txid_current_snapshot()::text AS seen, coalesce(json_agg(json_build_object(${outlineSql},
        'file', c.relfilenode::int8, 'toast', c.reltoastrelid::int8,
        'attachedXid', (SELECT min(h.xmin::text::int8) FROM pg_catalog.pg_inherits h WHERE h.inhrelid = c.oid),
        'xid', c.xmin::text::int8, 'columnCount', c.relnatts, 'isLogged', c.relpersistence = 'p', 'key', ${keyNamesSql},
-       'hasIdentity', ${hasIdentitySql},
+       'hasIdentity', ${hasIdentitySql}, 'identity', c.relreplident,
        'wasAttached', ${wasAttachedSql}, 'wasTruncated', ${wasTruncatedSql},
        'entry', (SELECT r.oid::int8 FROM pg_catalog.pg_publication_rel r JOIN pg_catalog.pg_publication p ON p.oid = r.prpubid
          WHERE r.prrelid = c.oid AND p.pubname = $1),
        'columns', coalesce((SELECT json_agg(json_strip_nulls(json_build_object('number', a.attnum, 'name', a.attname,
            'type', a.atttypid::int8, 'modifier', a.atttypmod, 'xid', a.xmin::text::int8, 'hasMissing', nullif(${hasMissing}, false),
            'isFilled', nullif(a.atthasdef OR a.attnotnull OR t.typdefault IS NOT NULL, false),
+           'generated', nullif(${generated}, ''), 'expression', CASE WHEN ${generated} = 'v' THEN (
+             SELECT d.oid::int8 FROM pg_catalog.pg_attrdef d WHERE d.adrelid = c.oid AND d.adnum = a.attnum) END,
            'labels', CASE WHEN t.oid >= ${firstUserOid} THEN (SELECT json_agg(e.enumlabel ORDER BY e.oid)
              FROM pg_catalog.pg_enum e WHERE e.enumtypid IN (t.oid, t.typelem, t.typbasetype)) END
          )) ORDER BY a.attnum)

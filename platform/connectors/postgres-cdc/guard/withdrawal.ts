@@ -39,14 +39,15 @@ export const withdrawalSql = (version: number, publication: string): string =>
 // These patterns have no backslash, whose meaning would depend on the settings of the application's session.
 const space = "[[:space:]]";
 const identifier = `(?:(?:"[^"]+")+|[[:alpha:]_][^[:space:][:punct:]]*(?:[_$][^[:space:][:punct:]]*)*)`;
-const setUnlogged = `alter${space}+table${space}+(?:if${space}+exists${space}+)?(?:only${space}+)?(${identifier}(?:[.]${identifier})?)[^;]*set${space}+unlogged`;
+const refusedAction = `set${space}+(?:unlogged|expression)`;
+const refusedStatement = `alter${space}+table${space}+(?:if${space}+exists${space}+)?(?:only${space}+)?(${identifier}(?:[.]${identifier})?)[^;]*${refusedAction}`;
 
 /**
- * PostgreSQL refuses SET UNLOGGED for a published table, and before a statement runs, a trigger has only its text. A
- * wrong match costs a resync, and only a table's owner can cause one.
+ * PostgreSQL refuses SET UNLOGGED for a published table, and SET EXPRESSION for its virtual columns. Before a statement
+ * runs, a trigger has only its text. A wrong match costs a resync, and only a table's owner can cause one.
  */
-const unloggingSql = (publication: string): string => `SELECT DISTINCT c.oid::regclass
-  FROM regexp_matches(statements, '${setUnlogged}', 'gi') hit, parse_ident(hit[1]) path,
+const alteredSql = (publication: string): string => `SELECT DISTINCT c.oid::regclass
+  FROM regexp_matches(statements, '${refusedStatement}', 'gi') hit, parse_ident(hit[1]) path,
     pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
   WHERE path IN (ARRAY[c.relname::text], ARRAY[n.nspname::text, c.relname::text])
     AND c.oid IN (${entriesSql(publication)}) AND pg_has_role(session_user, c.relowner, 'MEMBER')`;
@@ -62,7 +63,7 @@ BEGIN
   IF tg_event = 'ddl_command_start' THEN
     GET DIAGNOSTICS statements = PG_CONTEXT;
     statements := concat(current_query(), ';', statements);
-    IF statements ~* 'set${space}+unlogged' THEN targets := ARRAY(${unloggingSql(publication)}); END IF;
+    IF statements ~* '${refusedAction}' THEN targets := ARRAY(${alteredSql(publication)}); END IF;
   ELSIF tg_tag ~ '^(ALTER TABLE|ALTER TYPE|CREATE TABLE|CREATE SCHEMA|DROP .*)$' THEN
     targets := ARRAY(${refusingSql(version, publication)});
   END IF;

@@ -21,6 +21,7 @@ import {
 import type { FollowedHistory } from "../base/history.ts";
 import { type LogPlace, logOffset, type StoredPosition } from "../base/position.ts";
 import { isBefore, type VisibleTransactions } from "../base/visible-transactions.ts";
+import { type CompletedRelation, padRows } from "../catalog/generated-columns.ts";
 import type { TableCatalog } from "../catalog/tables.ts";
 import { decodeMessage, type Message, type TextRow } from "../replication/pgoutput.ts";
 import { markPrefix } from "./chunks.ts";
@@ -58,6 +59,8 @@ export interface ChangeStreamOptions {
   readonly notices?: Notices;
   /** Reads values that the log leaves out. */
   readonly fetch: (wanted: WantedValues) => Promise<void>;
+  /** Adds the generated columns whose values are to be fetched. */
+  readonly completed?: (relation: MessageOf<"relation">) => CompletedRelation;
   /** Where the last run has stopped; null to begin where the replication slot does. */
   readonly from: StoredPosition | null;
   readonly history?: FollowedHistory;
@@ -202,7 +205,10 @@ export class ChangeStream {
     const { onPartition } = this.#options;
     const announcedOid = this.#announcedOid;
     this.#announcedOid = null;
-    if (!this.#isNews(lsn) || !this.#isWanted(message.oid, message)) return null;
+    if (!this.#isNews(lsn)) return null;
+    const { generated } = this.#relationOf(message.oid).message;
+    if (generated !== undefined) padRows(generated.places, message);
+    if (!this.#isWanted(message.oid, message)) return null;
     if (announcedOid === null || announcedOid === message.oid || onPartition === undefined)
       return this.#onChange(message, lsn);
     const checked = onPartition(message.oid, announcedOid, this.#transaction?.xid ?? 0);
@@ -243,10 +249,13 @@ export class ChangeStream {
     return queue.add([{ ...ended, sourceOffset: records.place(logOffset(place)) }], recordBytes) ?? seen;
   }
 
-  async #onRelation(message: MessageOf<"relation">, previousOid: number | null = null): Promise<void> {
+  async #onRelation(announced: MessageOf<"relation">, previousOid: number | null = null): Promise<void> {
     const { catalog, choice, snapshot } = this.#options;
     const { isSkipped = false, xid = 0 } = this.#transaction ?? {};
-    if (!isSkipped) await this.#options.onRelation?.(message, xid, previousOid);
+    if (!isSkipped) await this.#options.onRelation?.(announced, xid, previousOid);
+    // If only the key is decided anew, the waiting change has its columns already.
+    const isRenewed = this.#relations.get(announced.oid)?.message === announced;
+    const message = isRenewed ? announced : (this.#options.completed?.(announced) ?? announced);
     const table = await catalog.ofRelation(message, xid);
     // The log has no ALTER TABLE. It only announces a table's columns before the next change. A chunk with the former columns must not follow that change.
     if (!hasSameColumns(table, this.#relations.get(message.oid)?.table)) snapshot.onAltered(table.id);
@@ -297,6 +306,11 @@ export class ChangeStream {
     const { keyUntilXid } = relation.table;
     if (relation.isOutdated === true || (keyUntilXid !== undefined && isBefore(keyUntilXid, xid)))
       return this.#onRelation(relation.message).then(() => this.#onChange(message, lsn) ?? undefined);
+    const { generated } = relation.message;
+    if (generated !== undefined && message.kind !== "delete" && lacksAny(message.row, generated.places))
+      return this.#fetchGenerated(message, { ...generated, relation: relation.message, row: message.row, xid }).then(
+        () => this.#onChange(message, lsn) ?? undefined,
+      );
     if (message.kind !== "delete") allowNulls(relation, message.row);
     if (message.kind === "insert")
       return relation.isSignal
@@ -316,6 +330,14 @@ export class ChangeStream {
     return this.#options
       .fetch({ relation: relation.message, row, places, identity, xid })
       .then(() => this.#onUpdate(relation, message, lsn) ?? undefined);
+  }
+
+  /** The values are null if the row is gone. Its delete then follows in the log. */
+  async #fetchGenerated(change: RowChange, wanted: WantedValues): Promise<void> {
+    const { places, row } = wanted;
+    if (change.kind === "update" && change.old !== null) fillFrom(row, change.old.row);
+    await this.#options.fetch(wanted);
+    for (const place of places) if (row[place] === unavailable) row[place] = null;
   }
 
   #onUpdate(relation: Relation, { old, row }: MessageOf<"update">, lsn: bigint): Promise<void> | null {

@@ -9,7 +9,7 @@ import type { UnseenCommits } from "./unseen-commits.ts";
 export const markPrefix = "blumfeld-snapshot-window";
 
 export interface ChunkOptions {
-  readonly session: Session;
+  readonly session: Pick<Session, "query">;
   readonly formats: TableFormats;
   readonly tables: () => Promise<readonly Table[]>;
   /** Whether this is a partitioned table of PostgreSQL, whose rows are stored in its partitions. */

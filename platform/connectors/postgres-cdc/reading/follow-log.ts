@@ -1,7 +1,7 @@
 // Follows the write-ahead log until the task ends. Also carries out Debezium's signals, such as a user's request for a new snapshot.
 
 import { type Position, RetriableError } from "@blumfeld/connect";
-import { systemClock } from "@blumfeld/host/process";
+import { systemClock, systemTimers } from "@blumfeld/host/process";
 import type { Client } from "pg";
 import { startMarking } from "../../base/marking.ts";
 import {
@@ -20,6 +20,7 @@ import { lsnText } from "../base/lsn.ts";
 import type { StoredPosition } from "../base/position.ts";
 import { isOn, publicationOf } from "../base/settings.ts";
 import { literal, quoted } from "../base/sql.ts";
+import { yieldingQueries } from "../base/yielding.ts";
 import type { TableFacts } from "../catalog/tables.ts";
 import { ReplicationStream } from "../replication/replication-stream.ts";
 import { ChangeStream } from "./change-stream.ts";
@@ -76,6 +77,7 @@ export async function followLog(following: Following): Promise<void> {
       marks.onReached(lsn);
     },
     onRelation: (relation, xid, previousOid) => watch.onRelation(relation, xid, previousOid),
+    completed: (relation) => watch.completed(relation),
     onPartition: (tableOid, partitionOid, xid) => watch.onPartition(tableOid, partitionOid, xid),
     onTruncate: (table, xid) => watch.onTruncate(table, xid),
     fetch: (wanted) => fetchUnchanged(running, wanted),
@@ -147,7 +149,7 @@ function incrementalSnapshot(
     notices,
     fail,
     source: postgresChunks({
-      session,
+      session: yieldingQueries({ ...running, timers: systemTimers }),
       commits,
       areMarksDeleted: areMarksDeleted(config),
       formats: records.formats,

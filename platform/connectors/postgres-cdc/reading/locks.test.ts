@@ -1,4 +1,5 @@
 // The attempts to lock tables, with a session that only notes its statements.
+import { RetriableError } from "@blumfeld/connect";
 import { expect, test, vi } from "vitest";
 import { blockingCheck, lockAllOrNone } from "./locks.ts";
 
@@ -39,4 +40,7 @@ test("another session is asked who waits for the snapshot, whose own session is 
   expect([await isBlocking(), await isBlocking()]).toEqual([false, true]);
   expect(own).toHaveBeenCalledOnce();
   expect(outside).toHaveBeenCalledWith(expect.stringContaining("pg_blocking_pids"), ["42"]);
+  outside.mockRejectedValueOnce(new RetriableError("lost")).mockRejectedValueOnce(new Error("denied"));
+  expect(await isBlocking()).toBe(true);
+  await expect(isBlocking()).rejects.toThrow("denied");
 });

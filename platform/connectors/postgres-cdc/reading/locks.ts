@@ -1,6 +1,8 @@
 // Takes PostgreSQL's locks so that the application neither waits long for the connector nor loses a deadlock to it.
+import { RetriableError } from "@blumfeld/connect";
 import { backoffMs, sleep, type Timers } from "@blumfeld/core/base";
 import type { Session } from "../base/database.ts";
+import { waitingSql } from "../base/yielding.ts";
 
 type Queries = Pick<Session, "query">;
 
@@ -44,15 +46,16 @@ export async function lockAllOrNone(attempts: LockAttempts, lock: () => Promise<
   }
 }
 
-/** Returns a function that asks through `outside` whether a statement waits for a lock of `session` on a table. */
+/** Returns a function that asks through `outside` whether a statement waits for `session`. */
 export async function blockingCheck(session: Queries, outside: Queries): Promise<() => Promise<boolean>> {
   const [own] = await session.query<{ pid: string }>("SELECT pg_catalog.pg_backend_pid() AS pid");
   return async () => {
-    const waiting = await outside.query(
-      `SELECT FROM pg_catalog.pg_locks WHERE CASE WHEN NOT granted AND locktype = 'relation'
-         THEN $1::int = ANY (pg_catalog.pg_blocking_pids(pid)) END`,
-      [own!.pid],
-    );
-    return waiting.length > 0;
+    try {
+      return (await outside.query(waitingSql, [own!.pid])).length > 0;
+    } catch (error) {
+      // The connection does not come back, and nobody would see a waiting statement for the rest of the snapshot.
+      if (error instanceof RetriableError) return true;
+      throw error;
+    }
   };
 }

@@ -1,10 +1,11 @@
 // What the connector remembers of a table whose columns the write-ahead log has announced.
 import { type TableFormat, unavailable } from "../../cdc/index.ts";
+import type { CompletedRelation } from "../catalog/generated-columns.ts";
 import type { LoggedTable } from "../catalog/tables.ts";
 import type { RelationMessage, TextRow } from "../replication/pgoutput.ts";
 
 export interface Relation {
-  readonly message: RelationMessage;
+  readonly message: CompletedRelation;
   table: LoggedTable;
   /** Set if the table's key has to be decided anew before its next change. */
   isOutdated?: boolean;

@@ -5,12 +5,15 @@ import { isFiltered, isOn, publicationOf } from "../base/settings.ts";
 import { quoted, tableSql } from "../base/sql.ts";
 import { ancestry, chooseTables, type TableOutline } from "../catalog/partitions.ts";
 import { type Publication, readPublication } from "../catalog/publication.ts";
-import { hasIdentitySql, namesOf, notBuiltInSql, outlineSql } from "../catalog/tables.ts";
+import { type Refusal, readRefusals, refusalText } from "../catalog/refusals.ts";
+import { hasIdentitySql, keyJoinSql, keyNamesSql, namesOf, notBuiltInSql, outlineSql } from "../catalog/tables.ts";
 import type { Running } from "./running.ts";
 
 interface Outline extends TableOutline {
   readonly isUnlogged: boolean;
   readonly hasIdentity: boolean;
+  readonly key: readonly string[];
+  /** The generated columns that the publication does not send. */
   readonly generated: readonly string[];
 }
 
@@ -19,11 +22,12 @@ export async function noticeSetup(running: Running): Promise<void> {
   const { choice, config, notices, session } = running;
   const publication = await readPublication(session, publicationOf(config));
   if (publication === null) return;
-  const generated = session.version >= 120_000 ? "a.attgenerated <> ''" : "false";
+  const unsent = publication.hasGenerated ? "a.attgenerated = 'v'" : "a.attgenerated <> ''";
+  const generated = session.version >= 120_000 ? unsent : "false";
   const rows = await session.query<{ facts: string }>(
-    `SELECT json_build_object(${outlineSql}, 'isUnlogged', c.relpersistence = 'u', 'hasIdentity', ${hasIdentitySql}, 'generated', ARRAY(
+    `SELECT json_build_object(${outlineSql}, 'isUnlogged', c.relpersistence = 'u', 'hasIdentity', ${hasIdentitySql}, 'key', ${keyNamesSql}, 'generated', ARRAY(
        SELECT a.attname FROM pg_catalog.pg_attribute a WHERE a.attrelid = c.oid AND NOT a.attisdropped AND ${generated})) AS facts
-     FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
+     FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace ${keyJoinSql(session.version)}
      WHERE c.relkind IN ('r', 'p') AND ${notBuiltInSql} ORDER BY n.nspname, c.relname`,
   );
   const all = rows.map(({ facts }) => JSON.parse(facts) as Outline);
@@ -31,7 +35,12 @@ export async function noticeSetup(running: Running): Promise<void> {
   const chosen = chooseTables(all, { has: (table) => choice.has(table), isViaRoot, publication });
   const logged = chosen.filter(({ isUnlogged }) => !isUnlogged);
   const unlogged = chosen.filter(({ isUnlogged }) => isUnlogged);
-  notices.set("unpublished", unpublishedNotice(running, publication, all, logged));
+  const refusals = await readRefusals(session, publication.name);
+  const refusing = chosen
+    .filter(({ oid }) => publication.tables.has(oid))
+    .flatMap(({ oid }) => refusals.get(oid) ?? []);
+  notices.set("writes", writesNotice(publication, refusing));
+  notices.set("unpublished", unpublishedNotice(running, publication, all, logged, refusals));
   notices.set("partitions", partitionsNotice(running, publication, all, chosen));
   notices.set("operations", operationsNotice(running, publication));
   notices.set("generated", generatedNotice(running, publication, logged));
@@ -43,11 +52,17 @@ export async function noticeSetup(running: Running): Promise<void> {
   );
 }
 
+function writesNotice({ name }: Publication, refusing: readonly Refusal[]): string | null {
+  if (refusing.length === 0) return null;
+  return `PostgreSQL refuses updates and deletes of ${namesOf(refusing)} because of the publication ${name}. ${refusalText(refusing[0]!)}`;
+}
+
 function unpublishedNotice(
   { config }: Running,
   { name, tables }: Publication,
   all: readonly Outline[],
   chosen: readonly Outline[],
+  refusals: ReadonlyMap<number, Refusal>,
 ): string | null {
   // Without a list of tables and without a snapshot, the publication alone chooses the tables.
   const isNamed = ["table.include.list", "schema.include.list"].some((each) => (config[each] ?? "").trim() !== "");
@@ -56,12 +71,14 @@ function unpublishedNotice(
   const ancestorsOf = ancestry(all);
   const isSent = (table: Outline): boolean => [table, ...ancestorsOf(table)].some(({ oid }) => tables.has(oid));
   // The connector adds a table to its own publication as soon as that does no harm, and says so in another notice.
-  const isAwaited = (table: Outline): boolean => isFiltered(config) && !table.hasIdentity;
+  const isAwaited = (table: Outline): boolean => isFiltered(config) && (!table.hasIdentity || refusals.has(table.oid));
   const missing = [...new Set([...(isLeftToPublication ? [] : chosen), ...signalTable])].filter(
     (each) => !isSent(each) && !isAwaited(each),
   );
   if (missing.length === 0) return null;
-  return `The publication ${name} lacks ${namesOf(missing)}, so the connector gets no changes of them. Run ALTER PUBLICATION ${quoted(name)} ADD TABLE ${tableSql(missing[0]!)}; or name only the other tables in table.include.list.`;
+  const refusal = refusals.get(missing[0]!.oid);
+  const caution = refusal === undefined ? "" : ` Before you add it: ${refusalText(refusal)}`;
+  return `The publication ${name} lacks ${namesOf(missing)}, so the connector gets no changes of them. Run ALTER PUBLICATION ${quoted(name)} ADD TABLE ${tableSql(missing[0]!)}; or name only the other tables in table.include.list.${caution}`;
 }
 
 /** The settings choose a partitioned table and the log names its partitions, or the other way round. */
@@ -100,16 +117,22 @@ function operationsNotice({ config }: Running, { name, publishes }: Publication)
   return `The publication ${name} does not send ${missing.join(", ")}, so the topics miss these changes. Run ALTER PUBLICATION ${quoted(name)} SET (publish = '${kinds.join(", ")}'); and read the tables again with blum resync, or set skipped.operations=${intended.join(",")} if this is intended.`;
 }
 
-function generatedNotice({ config }: Running, publication: Publication, chosen: readonly Outline[]): string | null {
-  if (publication.hasGenerated) return null;
+function generatedNotice(
+  { config, resyncs }: Running,
+  publication: Publication,
+  chosen: readonly Outline[],
+): string | null {
+  // The automatic mode reads the values from the table, if the log has the row's key.
+  const isRead = ({ generated, key }: Outline): boolean =>
+    resyncs.isAutomatic && key.length > 0 && !key.some((name) => generated.includes(name));
   const rules = new ColumnRules(config);
   const columns = chosen
-    .filter(({ oid }) => publication.tables.get(oid)?.columns === null)
+    .filter((table) => publication.tables.get(table.oid)?.columns === null && !isRead(table))
     .flatMap((table) =>
       table.generated
         .filter((name) => rules.includes(table, name))
         .map((name) => ({ namespace: tableText(table), name })),
     );
   if (columns.length === 0) return null;
-  return `The log has no values of the generated columns ${namesOf(columns)}, so only the rows of snapshots have them. Exclude them with column.exclude.list.`;
+  return `The log has no values of the generated columns ${namesOf(columns)}, so only the rows of snapshots have them. Exclude them with column.exclude.list. With blumfeld.resync.mode=auto, the connector reads them from a table that has a key of other columns.`;
 }

@@ -8,6 +8,8 @@ import {
   NamePatterns,
   positionRecord,
   type SnapshotRequest,
+  staleRows,
+  tableText,
   watchingLocks,
 } from "../../cdc/index.ts";
 import type { Session } from "../base/database.ts";
@@ -31,6 +33,8 @@ interface FirstSnapshot {
   readonly slot: SlotFacts | null;
   /** Gets the tables as the snapshot sees them. Missing in a dry run. */
   readonly watch?: TableWatch;
+  /** Ends the transaction that has exported the slot's snapshot. CREATE INDEX CONCURRENTLY would wait for it. */
+  readonly endExport?: () => Promise<unknown>;
 }
 
 /**
@@ -44,11 +48,12 @@ interface FirstSnapshot {
 export async function readFirst(
   running: Running,
   prepared: readonly TableFacts[],
-  { created, slot, watch }: FirstSnapshot,
+  { created, endExport, slot, watch }: FirstSnapshot,
 ): Promise<Position> {
-  const { queue, records, session, signal } = running;
+  const { queue, records, resyncs, session, signal } = running;
   await session.query(readOnly);
   if (created !== null) await session.query(`SET TRANSACTION SNAPSHOT ${literal(created.snapshot)}`);
+  await endExport?.();
   const now = await momentOf(session);
   const tables = (await chosenTables(running)).filter(
     ({ oid }) => !isFiltered(running.config) || prepared.some((table) => table.oid === oid),
@@ -56,17 +61,40 @@ export async function readFirst(
   await watch?.check({ isSnapshot: true });
   const visible = created === null && slot !== null ? now.visible : null;
   const place = { lsn: created?.lsn ?? slot?.confirmedLsn ?? now.lsn, timeUs: now.timeUs, txId: now.txId, visible };
-  const offset = snapshotOffset(place, false);
+  const offset = records.place(snapshotOffset(place, false));
   running.catalog.keys.expect(0n, tables);
   running.catalog.keys.onReached(0n);
   records.startAt(offset);
-  await readAll(running, ordered(running, tables), { ...place, offset });
-  if (signal.aborted) return offset;
-  await session.query("COMMIT");
-  const end = { ...snapshotOffset(place, true), ...running.catalog.keys.position() };
-  // Does not wait if the queue is full, because this is only one record. The reader waits for room when it adds the first change after the snapshot.
-  queue.add([{ ...positionRecord(records, end), isMilestone: true }], 0);
-  return end;
+  const finish = (): Position => {
+    const end = records.place(snapshotOffset(place, true));
+    // Does not wait if the queue is full, because this is only one record. The reader waits for room when it adds the first change after the snapshot.
+    queue.add([{ ...positionRecord(records, end), isMilestone: true }], 0);
+    return end;
+  };
+  const unread = [...ordered(running, tables)];
+  const isResumable =
+    resyncs.isAutomatic &&
+    watch !== undefined &&
+    unread.every((table) => watch.isCaptured(table)) &&
+    !/initial_only/i.test(running.config["snapshot.mode"] ?? "");
+  const onRead = (name: string): void =>
+    void unread.splice(0, unread.findIndex((each) => tableText(each) === name) + 1);
+  try {
+    await readAll(running, [...unread], { ...place, offset }, { isResumable, onRead });
+  } catch (error) {
+    // Beginning again might never end on a database with frequent migrations. Resyncs lock one table at a time.
+    if (error instanceof GaveWay && isResumable && !signal.aborted) {
+      await resyncs.report({ losses: unread.map(leftUnread) });
+      finish();
+    }
+    throw error;
+  }
+  return signal.aborted ? offset : finish();
+}
+
+function leftUnread(table: TableFacts): Loss {
+  const text = `The snapshot gave way to a migration before it had all rows of ${tableText(table)}.`;
+  return staleRows(table, "snapshot", text);
 }
 
 /** Takes the snapshot of some tables that a signal asks for. `offset`: the place at which the connector continues in the write-ahead log afterwards. */
@@ -100,7 +128,7 @@ async function readRequested(
   try {
     await session.query(readOnly);
     const { lsn, timeUs, txId } = await momentOf(session);
-    await readAll({ ...running, session }, tables, { lsn, timeUs, txId, offset }, conditions);
+    await readAll({ ...running, session }, tables, { lsn, timeUs, txId, offset }, { conditions });
   } finally {
     await session.close();
   }
@@ -148,11 +176,20 @@ interface SnapshotPlace {
   readonly offset: Position;
 }
 
+interface ReadingOptions {
+  readonly conditions?: ReadonlyMap<string, string>;
+  /** Whether giving way loses little, because resyncs read the remaining tables. */
+  readonly isResumable?: boolean;
+  /** Called with a table's name when its last row is sent. */
+  readonly onRead?: (table: string) => void;
+}
+
+/** Reads the tables, and ends the transaction. */
 async function readAll(
   running: Running,
   tables: readonly TableFacts[],
   { lsn, offset, timeUs, txId }: SnapshotPlace,
-  conditions: ReadonlyMap<string, string> = new Map(),
+  { conditions = new Map(), isResumable = false, onRead }: ReadingOptions,
 ): Promise<void> {
   const { catalog, config, logger, notices, queue, records, session, signal, source } = running;
   // The first change after the snapshot may have the very LSN at which the snapshot was taken. The snapshot's rows get a smaller one, so that consumers can
@@ -162,6 +199,7 @@ async function readAll(
   const onRow = ({ bytes, mark, row, table }: SnapshotRow): Promise<void> | null => {
     const place = { table: table.id, timeUs, snapshot: mark, txId, lsn: before, sequence: [null, before] } as const;
     rowCount++;
+    if (mark === "last" || mark === "last_in_data_collection") onRead?.(tableText(table.id));
     return queue.add(
       records.of({ op: "r", table, before: null, after: row, source: source.at(place), offset }),
       bytes * 2 + 1000,
@@ -177,13 +215,13 @@ async function readAll(
   const onMissing = (table: string, columns: readonly string[]): void => notices.lose(lacksColumns(table, columns));
   try {
     await checkRowSecurity(running, outside, tables);
-    if (locksAtOnce(running)) await holdTables(running, outside, tables);
     const { formats } = records;
     const holder: LockHolder = {
       timers: systemTimers,
       logger,
       isBlocking: await blockingCheck(session, outside),
-      isRepeatable: () => false,
+      isRepeatable: () => isResumable,
+      keepsLocks: config["snapshot.locking.mode"]?.trim().toLowerCase() === "hold",
       rowCount: () => rowCount,
       giveWay: () => void session.close(),
     };
@@ -199,7 +237,12 @@ async function readAll(
       onMissing,
       onRow,
     };
-    const rows = await watchingLocks(holder, () => readTables(reading));
+    const rows = await watchingLocks(holder, async () => {
+      if (locksAtOnce(running)) await holdTables(running, outside, tables);
+      const count = await readTables(reading);
+      if (!signal.aborted) await session.query("COMMIT");
+      return count;
+    });
     logger.info({ tables: tables.length, rows }, "the snapshot has ended");
   } finally {
     await outside.close();

@@ -2,18 +2,15 @@
 // capture. It checks when the connector starts, every few seconds, and before the first change of a table in a new
 // shape.
 import { RetriableError } from "@blumfeld/connect";
-import { assert, groupBy, OneAtATime, sleep } from "@blumfeld/core/base";
+import { assert, OneAtATime, sleep, type Timers } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
 import {
   ColumnRules,
   capturedIn,
-  choiceText,
   columnDropped,
   KeyChoice,
-  type KnownTable,
   type KnownTables,
   keyChanged,
-  type Loss,
   logLost,
   staleRows,
   type TableId,
@@ -22,22 +19,23 @@ import {
   tableText,
 } from "../../cdc/index.ts";
 import { isFiltered, isOn, publicationOf } from "../base/settings.ts";
-import { quoted, tableSql } from "../base/sql.ts";
-import { ancestry, chooseTables } from "../catalog/partitions.ts";
+import { type CompletedRelation, withGenerated } from "../catalog/generated-columns.ts";
+import { chooseTables } from "../catalog/partitions.ts";
 import { type Publication, readPublication } from "../catalog/publication.ts";
-import { aboutPartitionFiles, hasLoggedValues, lossesBetween, partitionGone } from "../catalog/shape-changes.ts";
+import { readRefusals } from "../catalog/refusals.ts";
+import { aboutPartitionFiles, partitionGone } from "../catalog/shape-changes.ts";
 import { type CatalogState, type CatalogTable, readCatalog, type TableShape } from "../catalog/shapes.ts";
-import { namesOf } from "../catalog/tables.ts";
+import { type CatalogView, compareTables, idOf } from "../catalog/table-comparison.ts";
+import { admissionsOf } from "../guard/admission.ts";
+import { guardModeOf } from "../guard/withdrawal.ts";
 import type { RelationMessage } from "../replication/pgoutput.ts";
 import { changedSettingLosses } from "./changed-settings.ts";
+import { admit, maySendGenerated } from "./publishing.ts";
 import type { Running } from "./running.ts";
 
-/** The catalog and the publication as one check has read them. */
-interface CatalogView extends CatalogState {
-  readonly byOid: ReadonlyMap<number, CatalogTable>;
-  readonly publication: Publication | null;
-  /** The tables that the settings choose. The log has the changes of those that are also published. */
-  readonly chosen: readonly CatalogTable[];
+interface Time {
+  readonly timers: Pick<Timers, "after">;
+  nowMs(): number;
 }
 
 /** The log has a commit a moment before queries see it. */
@@ -45,10 +43,9 @@ const visibleAttemptsMax = 10;
 const visiblePauseMs = 20;
 const publishAgainMs = 30_000;
 
-const idOf = ({ name, namespace }: TableId): TableId => ({ namespace, name });
-
 export class TableWatch {
   readonly #running: Running;
+  readonly #time: Time;
   readonly #rules: ColumnRules;
   readonly #keys: KeyChoice;
   /** The OIDs of the tables that this run has taken for new ones, whose rows are all in the log. */
@@ -60,7 +57,8 @@ export class TableWatch {
   /** After a failure that is not due to a lock, no table is added to the publication before this time. */
   #publishesFromMs = 0;
 
-  constructor(running: Running) {
+  constructor(running: Running, time: Time = { timers: systemTimers, nowMs: () => performance.now() }) {
+    this.#time = time;
     this.#running = running;
     this.#rules = new ColumnRules(running.config);
     this.#keys = new KeyChoice(running.config["message.key.columns"]);
@@ -74,6 +72,11 @@ export class TableWatch {
   /** Whether the database had a table of this name at the last check. */
   exists(id: TableId): boolean {
     return this.#lastView?.tables.some((table) => tableText(table) === tableText(id)) === true;
+  }
+
+  /** Whether the connector got the table's changes at the last check, so that it can be read again. */
+  isCaptured(id: TableId): boolean {
+    return Boolean(this.#known.tables.get(tableText(id))?.shape);
   }
 
   /** Reports that changes of all tables may be lost. */
@@ -97,6 +100,14 @@ export class TableWatch {
       const isDroppedPartition = now.tables.length === 0 && this.#view.byOid.get(previousOid ?? 0)?.kind === "p";
       if (now.visible.sees(xid) && !isDroppedPartition) await this.#checkLogged(relation);
     });
+  }
+
+  /** Call this after `onRelation`. In the automatic mode, adds the generated columns that the log lacks. */
+  completed(relation: RelationMessage): CompletedRelation {
+    const shape = this.#known.tables.get(tableText(relation))?.shape;
+    const table = this.#view.byOid.get(relation.oid);
+    if (!this.#running.resyncs.isAutomatic || table === undefined || shape?.oid !== table.oid) return relation;
+    return withGenerated(relation, { columns: shape.columns, key: table.key });
   }
 
   /** Call this when the log has a change of a partition. Finds a partition that came and went between two checks. */
@@ -134,7 +145,7 @@ export class TableWatch {
     for (let attempt = 1; ; attempt++) {
       const now = await readCatalog(session, publicationOf(config), oid);
       if (now.visible.sees(xid) || attempt === visibleAttemptsMax) return now;
-      await sleep(systemTimers, visiblePauseMs, signal);
+      await sleep(this.#time.timers, visiblePauseMs, signal);
     }
   }
 
@@ -145,31 +156,32 @@ export class TableWatch {
   }
 
   async #publishNew(): Promise<void> {
-    const { config, logger, notices, session } = this.#running;
-    const { chosen = [], publication = null, tables = [] } = this.#lastView ?? {};
-    if (!isFiltered(config) || publication === null || publication.isForAllTables) return;
-    const ancestorsOf = ancestry(tables);
-    const isPublished = (table: CatalogTable): boolean =>
-      [table, ...ancestorsOf(table)].some(({ oid }) => publication.tables.has(oid));
-    // The kind `p` is a partitioned table, which has changes under its own name only with `isViaRoot`.
-    const missing = chosen.filter(
-      (table) => table.isLogged && !isPublished(table) && (table.kind !== "p" || publication.isViaRoot),
-    );
-    const keyless = missing.filter(({ hasIdentity }) => !hasIdentity);
-    notices.set("identity", keyless.length === 0 ? null : keylessNotice(keyless));
-    if (performance.now() < this.#publishesFromMs) return;
+    const { config, logger, notices, resyncs } = this.#running;
+    const publication = this.#lastView?.publication;
+    if (!isFiltered(config) || !publication || publication.isForAllTables) return;
+    const { admitted, notice } = admissionsOf(this.#view, publication, {
+      // The connector alters a table only to continue a copy that it has begun.
+      mayLend: (name) => resyncs.isAutomatic && guardModeOf(config) !== "off" && this.#known.tables.has(name),
+      maySendGenerated: maySendGenerated(this.#running),
+    });
+    notices.set("identity", notice);
+    if (this.#time.nowMs() < this.#publishesFromMs) return;
     let isAdded = false;
-    for (const table of missing.filter(({ hasIdentity }) => hasIdentity)) {
-      const statement = `ALTER PUBLICATION ${quoted(publication.name)} ADD TABLE ONLY ${tableSql(table)}`;
+    for (const admission of admitted) {
+      const table = tableText(admission.table);
       try {
-        await session.query(`SET LOCAL lock_timeout = 500; ${statement}`);
-        logger.info({ statement }, "the connector has added a table to its publication");
+        await admit(this.#running, admission);
         isAdded = true;
+        if (admission.needs === "identity")
+          notices.set(
+            `identity of ${table}`,
+            `${table} has lost its replica identity, so the connector has set REPLICA IDENTITY FULL to keep it writable and captured.`,
+          );
       } catch (error) {
         // The status names the table as one that the publication lacks. The user may not own it, or it may be locked.
-        logger.warn({ statement, err: error }, "a table could not be added to the publication");
+        logger.warn({ table, err: error }, "a table could not be added to the publication");
         const isLocked = error instanceof RetriableError || /lock timeout/.test((error as Error).message);
-        if (!isLocked) this.#publishesFromMs = performance.now() + publishAgainMs;
+        if (!isLocked) this.#publishesFromMs = this.#time.nowMs() + publishAgainMs;
       }
     }
     if (isAdded) await this.check();
@@ -187,52 +199,23 @@ export class TableWatch {
   }
 
   async #check(isSnapshot: boolean): Promise<void> {
-    const { config, resyncs } = this.#running;
+    const { choice, config, records, resyncs } = this.#running;
     const view = await this.#readView();
     const before = resyncs.known<TableShape>();
-    const present = this.#shapesOf(view);
-    const choice = choiceText(config, ["table", "schema"]);
-    const oidMax = view.tables.reduce((max, { oid }) => Math.max(max, oid), 0);
-    const facts = { choice, oidMax, rowSettings: resyncs.rowSettings };
-    const tables = new Map<string, KnownTable<TableShape>>([...(before?.tables ?? []), ...present]);
-    const losses = await changedSettingLosses(this.#running, before);
-    const joined: TableId[] = [];
-    // The first check has nothing to compare with.
-    if (before !== null) {
-      for (const [name, { id, shape }] of before.tables) {
-        if (shape === null || present.has(name)) continue;
-        tables.set(name, { id, shape: null });
-        losses.push(...this.#lossOfLeaving(id, shape, view));
-      }
-      for (const [name, { id, shape }] of present) {
-        const old = before.tables.get(name)?.shape;
-        const table = catalogTable(view, shape.oid);
-        if (old) {
-          if (old.key.length > 0 && shape.key.length === 0) await this.#expectNoKey(table.oid);
-          losses.push(...this.#migrationLosses(id, old, shape, view));
-          continue;
-        }
-        const isCreated =
-          old === undefined && before.facts.choice === choice && isPublishedSinceCreation(table, view, before);
-        // Partitions may have been attached to a new table, or truncated, before this check.
-        if (isCreated && !isSnapshot) losses.push(...this.#migrationLosses(id, { ...shape, parts: [] }, shape, view));
-        if (isCreated && hasLoggedValues(table)) this.#createdOids.add(table.oid);
-        else if (!isSnapshot) joined.push(id);
-      }
-    }
-    await resyncs.report({ known: { tables, facts }, losses, joined });
-    this.#lastView = view;
-  }
-
-  /** Returns how a table's records are outdated by whatever has changed its shape from `former` to `shape`. */
-  #migrationLosses(id: TableId, former: TableShape, shape: TableShape, view: CatalogView): readonly Loss[] {
-    const { columns } = catalogTable(view, shape.oid);
-    return lossesBetween(id, former, shape, {
-      hasColumn: (wanted) => columns.some(({ number }) => number === wanted),
-      wasAttached: (oid) => catalogTable(view, oid).wasAttached,
-      wasTruncated: (oid) => catalogTable(view, oid).wasTruncated,
-      ignoresTruncates: this.#running.records.ignoresTruncates,
+    const ofSettings = await changedSettingLosses(this.#running, before);
+    const { createdOids, joined, keylessOids, known, losses } = compareTables(before, view, {
+      config,
+      choice,
+      rules: this.#rules,
+      keys: this.#keys,
+      rowSettings: resyncs.rowSettings,
+      ignoresTruncates: records.ignoresTruncates,
+      isSnapshot,
     });
+    for (const oid of keylessOids) await this.#expectNoKey(oid);
+    for (const oid of createdOids) this.#createdOids.add(oid);
+    await resyncs.report({ known, losses: [...ofSettings, ...losses], joined });
+    this.#lastView = view;
   }
 
   /**
@@ -250,14 +233,16 @@ export class TableWatch {
 
   /** Reads the catalog and the publication, and finds the tables that the settings choose. */
   async #readView(): Promise<CatalogView> {
-    const { choice, config } = this.#running;
+    const { choice, config, session } = this.#running;
     const { publication, state } = await this.#readConsistently();
     const isViaRoot = isOn(config, "publish.via.partition.root");
     // The rows of the outbox are messages, which must not be sent twice.
     const outbox = config["blumfeld.outbox.table"]?.trim();
     const has = (table: TableId): boolean => choice.has(table) && tableText(table) !== outbox;
     const chosen = chooseTables(state.tables, { has, isViaRoot, publication });
-    return { ...state, byOid: new Map(state.tables.map((table) => [table.oid, table])), publication, chosen };
+    const isComplete = chosen.every(({ oid }) => publication?.tables.has(oid));
+    const refusals = isComplete ? new Map() : await readRefusals(session, publicationOf(config));
+    return { ...state, refusals, byOid: new Map(state.tables.map((table) => [table.oid, table])), publication, chosen };
   }
 
   /**
@@ -275,54 +260,6 @@ export class TableWatch {
       if (oidsOf(publication) === oidsOf(earlier)) return { state, publication };
       earlier = publication;
     }
-  }
-
-  /** Returns the shapes of the tables that are both chosen and published, by their names. */
-  #shapesOf({ chosen, publication, tables }: CatalogView): Map<string, { id: TableId; shape: TableShape }> {
-    const shapes = new Map<string, { id: TableId; shape: TableShape }>();
-    if (publication === null) return shapes;
-    const partitions = partitionsByAncestor(tables);
-    for (const table of chosen) {
-      const published = publication.tables.get(table.oid);
-      if (published === undefined) continue;
-      const { columnCount, file, oid, toast } = table;
-      const key = this.#keys.chosenFor(table) ?? table.key;
-      const isSent = (name: string): boolean =>
-        (published.columns?.includes(name) ?? true) && (key.includes(name) || this.#rules.includes(table, name));
-      const shape: TableShape = {
-        oid,
-        file,
-        toast,
-        columnCount,
-        columns: table.columns.filter(({ name }) => isSent(name)),
-        key,
-        entry: [publication.name, table.entry, publication.xid],
-        parts: partitions.get(oid)?.map(({ attached, leaf }) => [leaf.oid, leaf.file, attached] as const) ?? [],
-      };
-      shapes.set(tableText(table), { id: idOf(table), shape });
-    }
-    return shapes;
-  }
-
-  /**
-   * Returns the loss of a table that was captured and no longer is: it was dropped, renamed or replaced, or has left
-   * the publication. There is none if the settings no longer choose it.
-   */
-  #lossOfLeaving(id: TableId, { oid }: TableShape, { byOid, chosen, publication }: CatalogView): Loss[] {
-    const { choice, config } = this.#running;
-    if (!choice.has(id)) return [];
-    const name = tableText(id);
-    const current = byOid.get(oid);
-    if (current === undefined || tableText(current) !== name) {
-      const hasSuccessor = chosen.some((table) => tableText(table) === name);
-      if (hasSuccessor) return [{ ...tableReplaced(id), isBlocked: true }];
-      return [tableGone(id, current === undefined ? "was dropped" : `was renamed to ${tableText(current)}`)];
-    }
-    const nextStep = isFiltered(config)
-      ? "The connector adds it again. If another connector has removed it, give each its own publication.name."
-      : `Run ALTER PUBLICATION ${quoted(publicationOf(config))} ADD TABLE ${tableSql(id)};`;
-    const text = `${name} has vanished from the publication ${publication?.name ?? publicationOf(config)}, so the connector has missed its changes since then. ${nextStep}`;
-    return [{ ...staleRows(id, "publication", text), isBlocked: true }];
   }
 
   /**
@@ -384,43 +321,6 @@ export class TableWatch {
   }
 }
 
-function catalogTable({ byOid }: CatalogView, oid: number): CatalogTable {
-  const table = byOid.get(oid);
-  assert(table !== undefined, "a shape names a table that its catalog does not have");
-  return table;
-}
-
-/**
- * Whether the table was created after the last check, has not been rewritten since, and is published because all tables
- * are.
- */
-function isPublishedSinceCreation(
-  { file, oid }: CatalogTable,
-  { publication }: CatalogView,
-  before: KnownTables,
-): boolean {
-  // A table's first file has the table's OID as its number. A partitioned table has no file.
-  const hasFirstFile = file === oid || file === 0;
-  return oid > Number(before.facts.oidMax) && hasFirstFile && publication?.isForAllTables === true;
-}
-
-/**
- * Returns the partitions with rows below each partitioned table, by that table's OID. `attached` lists the transactions
- * that have linked a partition to it, one for each level.
- */
-function partitionsByAncestor(tables: readonly CatalogTable[]) {
-  const ancestorsOf = ancestry(tables);
-  const leaves = tables.filter(({ kind }) => kind !== "p");
-  const links = leaves.flatMap((leaf) => {
-    const lineage = [leaf, ...ancestorsOf(leaf)];
-    const attachedXids = lineage.map(({ attachedXid }) => attachedXid);
-    return lineage
-      .slice(1)
-      .map(({ oid }, level) => ({ ancestor: oid, leaf, attached: attachedXids.slice(0, level + 1).join() }));
-  });
-  return groupBy(links, ({ ancestor }) => ancestor);
-}
-
 const isSameKey = (one: readonly string[], other: readonly string[]): boolean =>
   one.length === other.length && one.every((name) => other.includes(name));
 
@@ -431,8 +331,4 @@ function formerKeyIn({ columns, identity }: RelationMessage, key: readonly strin
   const published = key.filter((name) => columns.some((column) => column.name === name));
   const isComparable = identity === "d" && logged.length > 0 && published.length === key.length;
   return isComparable && !isSameKey(logged, key) ? logged : null;
-}
-
-function keylessNotice(tables: readonly CatalogTable[]): string {
-  return `The connector does not capture ${namesOf(tables)}: without a primary key, PostgreSQL would then refuse updates and deletes. Add one, or run ALTER TABLE ${tableSql(tables[0]!)} REPLICA IDENTITY FULL;`;
 }

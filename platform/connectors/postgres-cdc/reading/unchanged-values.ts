@@ -1,5 +1,6 @@
 // Reads large values (TOAST) from their table. The write-ahead log leaves them out of an update that does not touch
-// them, and some fields cannot hold a placeholder: keys, numbers, and arrays of floats or booleans.
+// them, and some fields cannot hold a placeholder: keys, numbers, and arrays of floats or booleans. Generated columns
+// that the server does not publish are read in the same way.
 
 import { RetriableError } from "@blumfeld/connect";
 import { sleep } from "@blumfeld/core/base";
@@ -7,11 +8,12 @@ import { systemTimers } from "@blumfeld/host/process";
 import { tableText, unavailable } from "../../cdc/index.ts";
 import { quoted } from "../base/sql.ts";
 import { VisibleTransactions } from "../base/visible-transactions.ts";
-import type { RelationMessage, TextRow } from "../replication/pgoutput.ts";
+import type { CompletedRelation } from "../catalog/generated-columns.ts";
+import type { TextRow } from "../replication/pgoutput.ts";
 import type { Running } from "./running.ts";
 
 export interface WantedValues {
-  readonly relation: RelationMessage;
+  readonly relation: CompletedRelation;
   /** The row after the update. It gets the values. */
   readonly row: TextRow;
   /** The indexes of the columns to read, and of those by which the row is found. */
@@ -35,7 +37,10 @@ export async function fetchUnchanged(running: Running, wanted: WantedValues): Pr
     const { places, relation } = wanted;
     const names = places.map((place) => relation.columns[place]!.name).join(", ");
     const table = tableText(relation);
-    const text = `An update of ${table} was sent without its large values in ${names}, because they are not in the log and cannot be read: ${(error as Error).message}. Set REPLICA IDENTITY FULL on the table.`;
+    const reason = `because they are not in the log and cannot be read: ${(error as Error).message}`;
+    const text = relation.generated?.places.includes(places[0]!)
+      ? `A change of ${table} was sent without its generated values in ${names}, ${reason}.`
+      : `An update of ${table} was sent without its large values in ${names}, ${reason}. Set REPLICA IDENTITY FULL on the table.`;
     running.notices.lose({ table, about: "large values", needs: "rows", kind: "missing", text });
   }
 }

@@ -53,7 +53,13 @@ const runs: readonly CdcRun[] = [
   },
   {
     name: "cdc-postgres-newest",
-    files: ["postgres-cases.system", "postgres-servers.system", "postgres-outages.system", "postgres-resync.system"],
+    files: [
+      "postgres-cases.system",
+      "postgres-servers.system",
+      "postgres-outages.system",
+      "postgres-resync.system",
+      "postgres-harmless.system",
+    ],
     async prepare() {
       return { BLUMFELD_POSTGRESQL_BIN: await fetchPostgresql() };
     },
