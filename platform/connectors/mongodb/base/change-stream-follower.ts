@@ -9,11 +9,12 @@
 // The *plan* is what each source supplies: what to watch, and how documents and events become records. A *token* is
 // MongoDB's resume token, a position in the change stream.
 
-import type { SourceRecord, SourceTask } from "@blumfeld/connect";
+import type { Position, SourceRecord, SourceTask } from "@blumfeld/connect";
 import { assert, type Logger, sleep } from "@blumfeld/core/base";
 import { systemClock, systemTimers } from "@blumfeld/host/process";
-import { type Document, Long, type MongoClient, MongoServerError, type Timestamp } from "mongodb";
+import { type Document, Long, type MongoClient, MongoServerError, Timestamp } from "mongodb";
 import { mongoFailureClass } from "./failure-class.ts";
+import { clusterTimeOf, isEventToken, isInOplog, lastEventField } from "./history-check.ts";
 import { batchesPerMark, OplogMarks } from "./oplog-marks.ts";
 import { RawBson, rawOf } from "./raw-document.ts";
 
@@ -28,7 +29,14 @@ export interface ListedCollection extends Namespace {
 }
 
 /** MongoDB's oplog no longer has the position at which the change stream is to continue. */
-export class HistoryLost extends Error {}
+export class HistoryLost extends Error {
+  constructor(options?: ErrorOptions) {
+    super(
+      "MongoDB's oplog no longer has the connector's position, so changes are missing; enlarge the oplog, and reset the connector's offsets to start again. This also happens when the deployment was restored or replaced",
+      options,
+    );
+  }
+}
 
 /** What a source connector wants to read, and how it makes records of that. */
 export interface FollowPlan {
@@ -42,6 +50,8 @@ export interface FollowPlan {
   readonly awaitMs: number;
   /** The `_data` of the resume token to start after; null for now. */
   readonly token: string | null;
+  /** The stored offset that has this token. */
+  readonly from: Position | null;
   /** Whether the existing documents are read before the changes. */
   readonly isCopying: boolean;
   /** What an offset has in addition while the copy is unfinished. */
@@ -78,6 +88,8 @@ const retryWaitMs = 500;
 const idleOffsetMs = 10_000;
 /** The server's error code ChangeStreamHistoryLost. */
 const historyLostCode = 286;
+/** The server's error code ChangeStreamFatalError. */
+const fatalCode = 280;
 /** The wire version of MongoDB 7, which can split events. */
 const splittingVersion = 21;
 
@@ -93,6 +105,8 @@ export class ChangeStreamFollower implements SourceTask {
   #nextBatch: Promise<IteratorResult<SourceRecord[]> | { error: unknown }> | null = null;
   /** The resume token of the last event that was read. Null until the first connection, if the plan has none. */
   #token: string | null;
+  /** The token of the last event. It stands for the history if the oplog cannot be read. */
+  #eventToken: string | null = null;
   #statusText: string | null = null;
   #completeUpToMs: number | null = null;
   #isSplitting = false;
@@ -103,6 +117,9 @@ export class ChangeStreamFollower implements SourceTask {
     this.#plan = plan;
     this.#logger = logger;
     this.#token = plan.token;
+    const stored = String(plan.from?.[lastEventField]);
+    if (stored.startsWith(this.#scopePrefix)) this.#eventToken = stored.slice(this.#scopePrefix.length);
+    else if (plan.token !== null && isEventToken(plan.token)) this.#eventToken = plan.token;
   }
 
   /** Returns the next batch, or no records if it is not ready within `pollWaitMs`. */
@@ -154,6 +171,7 @@ export class ChangeStreamFollower implements SourceTask {
     while (!this.#isClosed) {
       try {
         await this.#connect();
+        if (!(await this.#isInHistory())) throw new HistoryLost();
         // A copy that starts again keeps its token, or a document deleted in between would stay in the topic.
         this.#token ??= await this.#presentToken();
         await this.#plan.onConnected?.(isCopying);
@@ -173,11 +191,7 @@ export class ChangeStreamFollower implements SourceTask {
         yield* this.#stream();
       } catch (error) {
         if (this.#isClosed) return;
-        if (error instanceof MongoServerError && error.code === historyLostCode)
-          throw new HistoryLost(
-            "MongoDB's oplog no longer has the connector's position, so changes are missing; enlarge the oplog, and reset the connector's offsets to start again",
-            { cause: error },
-          );
+        if (isPositionLost(error)) throw new HistoryLost({ cause: error });
         if (mongoFailureClass(error) !== "unavailable") throw error;
         this.#statusText = `MongoDB is unavailable (${(error as Error).message}); the task keeps trying`;
         this.#logger.warn({}, this.#statusText);
@@ -201,6 +215,40 @@ export class ChangeStreamFollower implements SourceTask {
       throw new Error("the connection string names several mongos routers; name one");
     // From MongoDB 7 on, the server can send a change event of more than 16 MB in parts.
     this.#isSplitting = this.#plan.splitsLargeEvents === true && maxWireVersion >= splittingVersion;
+  }
+
+  /** A stored event can be found again only in the scope in which it was read. */
+  get #scopePrefix(): string {
+    return `${this.#plan.scope.db}.${this.#plan.scope.coll}$`;
+  }
+
+  /** False if the deployment is known to lack what was read before. */
+  async #isInHistory(): Promise<boolean> {
+    const time = clusterTimeOf(this.#token ?? "");
+    if (time === null) return true;
+    return (await isInOplog(this.#client, time)) ?? this.#hasLastEvent();
+  }
+
+  async #hasLastEvent(): Promise<boolean> {
+    const time = clusterTimeOf(this.#eventToken ?? "");
+    if (time === null) return true;
+    const { awaitMs, scope, streamOptions } = this.#plan;
+    const $changeStream: Document = { startAtOperationTime: new Timestamp(time) };
+    if (scope.db === "") $changeStream.allChangesForCluster = true;
+    if (streamOptions.showExpandedEvents) $changeStream.showExpandedEvents = true;
+    const pipeline = [{ $changeStream }, { $project: { _id: 1 } }];
+    try {
+      for await (const { documents, kill, token } of this.#aggregate(scope, { pipeline }, { maxTimeMS: awaitMs })) {
+        const reached = clusterTimeOf(documents[0]?.get("_id")?.get("_data")?.text ?? token ?? "") ?? 0n;
+        if (documents.length === 0 && reached <= time) continue;
+        await kill();
+        return reached === time;
+      }
+    } catch (error) {
+      // The event is older than the oplog, which says nothing about the later position.
+      if (!isPositionLost(error)) throw error;
+    }
+    return true;
   }
 
   /** The cluster time of the primary's last write. */
@@ -336,6 +384,7 @@ export class ChangeStreamFollower implements SourceTask {
           records = await recordsOrDeferred();
         }
         this.#token = eventToken;
+        if (isEventToken(eventToken)) this.#eventToken = eventToken;
       }
       // The token stays while an event has arrived only in part, because a stream that resumed there would lack the
       // first parts.
@@ -343,7 +392,7 @@ export class ChangeStreamFollower implements SourceTask {
       // The position of a quiet collection must move too, or it falls out of the oplog.
       if (performance.now() - offsetSentMs >= (plan.heartbeatMs || idleOffsetMs)) {
         offsetSentMs = performance.now();
-        records.push(plan.heartbeatMs > 0 ? plan.heartbeat(this.#knownToken) : this.#offsetRecord());
+        records.push(plan.heartbeatMs > 0 ? this.#heartbeat() : this.#offsetRecord());
       }
       if (records.length > 0) yield records;
       // A resync reads this to learn how far the changes have been handed on.
@@ -360,8 +409,22 @@ export class ChangeStreamFollower implements SourceTask {
 
   /** Returns a record that is not sent, and only makes the worker store the present token. */
   #offsetRecord(): SourceRecord {
-    return { ...this.#plan.heartbeat(this.#knownToken), isOffsetOnly: true };
+    return { ...this.#heartbeat(), isOffsetOnly: true };
   }
+
+  #heartbeat(): SourceRecord {
+    const record = this.#plan.heartbeat(this.#knownToken);
+    if (this.#eventToken === null) return record;
+    return {
+      ...record,
+      sourceOffset: { ...record.sourceOffset, [lastEventField]: this.#scopePrefix + this.#eventToken },
+    };
+  }
+}
+
+function isPositionLost(error: unknown): boolean {
+  if (!(error instanceof MongoServerError)) return false;
+  return error.code === historyLostCode || (error.code === fatalCode && /token was not found/i.test(error.message));
 }
 
 /**

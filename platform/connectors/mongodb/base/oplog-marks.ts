@@ -2,6 +2,7 @@
 import type { Clock } from "@blumfeld/core/base";
 import { type Mark, PendingMarks } from "@blumfeld/core/freshness";
 import type { Timestamp } from "mongodb";
+import { clusterTimeOf } from "./history-check.ts";
 
 /** For how many batches a mark can be the newest one that was passed. A quiet server lets each batch wait. */
 export const batchesPerMark = 3;
@@ -27,9 +28,8 @@ export class OplogMarks {
 
   /** Takes the token after a batch. Returns the time of the newest mark that this batch has passed, if any. */
   passedMs(token: string, eventCount: number): number | null {
-    const digits = /^82([\dA-F]{16})/i.exec(token)?.[1];
-    if (digits === undefined) return null;
-    const reached = BigInt(`0x${digits}`);
+    const reached = clusterTimeOf(token);
+    if (reached === null) return null;
     // The events of a transaction share a cluster time, and the next batch may have more of them.
     return this.#pending.take(({ end }) => end < reached || (end === reached && eventCount === 0))?.timeMs ?? null;
   }

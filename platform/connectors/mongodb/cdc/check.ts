@@ -2,10 +2,17 @@
 import { MongoClient, MongoServerError } from "mongodb";
 import { NamePatterns } from "../../cdc/choice/patterns.ts";
 import { type DatabaseCheck, type DatabaseFinding, fine, lacking, listing } from "../../cdc/finding.ts";
+import { isInOplog } from "../base/history-check.ts";
 
 const selectionMsMax = 10_000;
 /** The server's error code Unauthorized. */
 const unauthorizedCode = 13;
+const hiddenOplog = lacking(
+  "warning",
+  "restores",
+  "the oplog cannot be read, so a restore is noticed only if it loses a change that the connector has streamed",
+  { nextStep: "On a replica set, give the user the role read on local; otherwise run blum verify after a restore" },
+);
 
 /**
  * Returns findings about the deployment and the user's permissions. With `publishes`, it also lists the collections
@@ -28,8 +35,10 @@ export const checkMongodb: DatabaseCheck = async (url, { publishes = false, tabl
   const server = fine("replica set", setName === undefined ? "a sharded cluster" : `the replica set ${setName}`);
   const database = decodeURIComponent(url.pathname.slice(1));
   const rights = await checkRights(client, database);
-  if (!publishes || rights.level !== "ok") return [server, rights];
-  return [server, rights, await listCollections(client, database, NamePatterns.of(tables))];
+  if (rights.level !== "ok") return [server, rights];
+  const findings = [server, rights, ...((await isInOplog(client, 1n)) === null ? [hiddenOplog] : [])];
+  if (!publishes) return findings;
+  return [...findings, await listCollections(client, database, NamePatterns.of(tables))];
 };
 
 /** Returns a finding that names the collections that would be captured. */

@@ -179,6 +179,7 @@ export class MongodbReader implements ChangeReader {
       batchSize: settings.get("max.batch.size"),
       awaitMs: settings.get("cursor.max.await.time.ms") || 1000,
       token: tokenOf(from),
+      from,
       isCopying: needsSnapshot && !this.#hasStarted,
       copyMark: { initsync: true },
       isStreaming: mode !== "initial_only",

@@ -165,6 +165,7 @@ export async function startSourceTask(context: Context): Promise<SourceTask> {
     streamOptions: streamOptionsOf(context),
     batchSize: settings.get("poll.max.batch.size"),
     awaitMs: settings.get("poll.await.time.ms"),
+    from,
     token: from === null ? null : (JSON.parse(String(from._id))._data ?? null),
     isCopying: wantsCopy && !hasFinishedCopy,
     copyMark: { copy: "true" },

@@ -1,0 +1,75 @@
+// A source continues only on a deployment that has its history. The double's times count its events.
+import type { Position } from "@blumfeld/connect";
+import { startSource } from "@blumfeld/testing/support/connect/connector-lab.ts";
+import { type Document, Long, Timestamp } from "mongodb";
+import { expect, test } from "vitest";
+import { mongodbCdc } from "../index.ts";
+import { MongodbDouble } from "../test-support/mongodb-double.ts";
+import { lastEventField } from "./history-check.ts";
+
+const tokenAt = (second: number): string => `820000000${second}00000001`;
+const eventAt = (second: number): string => `${tokenAt(second)}2B042C0100`;
+const lost = "restored or replaced";
+
+/** Returns the first offset that a task stores after the time 5, or its failure. */
+async function outcome(faultOf: MongodbDouble["faultOf"], stored: Position = {}): Promise<string> {
+  await using server = await MongodbDouble.start();
+  server.faultOf = faultOf;
+  const config = { "mongodb.connection.string": server.uri, "topic.prefix": "m" };
+  const offset = { resume_token: tokenAt(5), ...stored };
+  await using source = await startSource(mongodbCdc, config, [{ partition: { server_id: "m" }, offset }]);
+  try {
+    for (;;) {
+      const record = (await source.task.poll()).find(({ sourceOffset }) => sourceOffset.sec === 5);
+      if (record !== undefined) return `continues ${record.sourceOffset[lastEventField]}`;
+    }
+  } catch (error) {
+    return String(error);
+  }
+}
+
+test.each([
+  [5, 1, "continues"],
+  [5, 0, "continues"],
+  [5, 2, lost],
+  [4, 1, lost],
+])("an oplog with only the entry %i, %i: %s", async (t, i, expected) => {
+  const ts = new Timestamp({ t, i });
+  const oplog = ({ filter, find }: Document) => {
+    if (find !== "oplog.rs") return null;
+    const firstBatch = filter.ts?.$gte.greaterThan(ts) ? [] : [{ ts }];
+    return { ok: 1, cursor: { id: Long.ZERO, ns: "local.oplog.rs", firstBatch } };
+  };
+  expect(await outcome(oplog)).toContain(expected);
+});
+
+/** The oplog is hidden, and the search for the last event gets this reply. */
+const searched =
+  (reply: Document) =>
+  ({ find, pipeline }: Document) => {
+    if (find === "oplog.rs") return { ok: 0, code: 13, errmsg: "not authorized" };
+    return pipeline?.[0].$changeStream.startAtOperationTime === undefined ? null : reply;
+  };
+const batch = (...seconds: number[]) => ({
+  ok: 1,
+  cursor: {
+    id: Long.ONE,
+    nextBatch: seconds.map((second) => ({ _id: { _data: eventAt(second) } })),
+    postBatchResumeToken: { _data: tokenAt(9) },
+  },
+});
+
+test.each([
+  ["is there", batch(3, 4), `continues .$${eventAt(3)}`],
+  ["is missing before a later one", batch(4), lost],
+  ["is missing in a quiet deployment", batch(), lost],
+  ["is older than the oplog", { ok: 0, code: 286, errmsg: "gone" }, "continues"],
+  ["cannot be searched", { ok: 0, code: 280, errmsg: "broken" }, "broken"],
+])("without the oplog, the last event decides: it %s", async (_, reply, expected) => {
+  expect(await outcome(searched(reply), { [lastEventField]: `.$${eventAt(3)}` })).toContain(expected);
+});
+
+test("an event's own token is searched too, and an event of another scope is not", async () => {
+  expect(await outcome(searched(batch()), { resume_token: eventAt(5) })).toContain(lost);
+  expect(await outcome(searched(batch()), { [lastEventField]: `shop.$${eventAt(3)}` })).toBe("continues undefined");
+});
