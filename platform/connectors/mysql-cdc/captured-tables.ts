@@ -7,6 +7,7 @@ import { comparedColumns, integersOf, isReadAgain } from "../compare/columns.ts"
 import { applyStatement } from "./ddl/statements.ts";
 import { isAtOrBefore, readOffset } from "./position/log-position.ts";
 import type { ServerConnection, TextRow } from "./protocol/connection.ts";
+import { yielding } from "./reader/held-tables.ts";
 import { loginFrom } from "./reader/login-settings.ts";
 import { idOf, isBuiltIn } from "./reader/schema-store.ts";
 import { dialectOf, learnFacts, type ServerFacts } from "./reader/server-facts.ts";
@@ -23,6 +24,7 @@ import { valueModes } from "./values/value-modes.ts";
 interface Server {
   readonly config: Config;
   readonly connection: ServerConnection;
+  readonly sessions: Sessions;
   readonly facts: ServerFacts;
 }
 
@@ -37,7 +39,7 @@ export async function capturedTables(
   );
   try {
     const connection = await sessions.connect();
-    const server = { config, connection, facts: await learnFacts(connection) };
+    const server = { config, connection, sessions, facts: await learnFacts(connection) };
     const choice = new TableChoice({ config, namespaceWord: "database", isBuiltIn });
     const names = new TopicNames(config, "mysql");
     const chosen = (await findTables(connection)).filter((table) => choice.has(idOf(table)));
@@ -73,7 +75,7 @@ async function definitionOf({ connection, facts }: Server, table: FoundTable): P
 }
 
 async function openTable(server: Server, found: FoundTable): Promise<SourceTable> {
-  const { config, connection, facts } = server;
+  const { config, connection, facts, sessions } = server;
   const definition = await definitionOf(server, found);
   const modes = valueModes(config, facts.isMariadb);
   const { table } = new RowFormats(modes).of(definition);
@@ -85,7 +87,14 @@ async function openTable(server: Server, found: FoundTable): Promise<SourceTable
     skipped,
     key: new KeyChoice(config["message.key.columns"]).of(table),
     rowsEstimate: found.rowCount || null,
-    read: (request) => read(connection, definition, exact, skipped, request),
+    async read(request) {
+      const own = await sessions.connect();
+      try {
+        await yielding(sessions, own, found, () => read(own, definition, exact, skipped, request));
+      } finally {
+        sessions.end(own);
+      }
+    },
     isReadAgain: (offset) => isReadAgain(idOf(found), offset),
     async mark() {
       const end = await currentStart(connection, facts);

@@ -2,8 +2,11 @@
 import { type DatabaseCheck, type DatabaseFinding, fine, lacking, listing } from "../cdc/finding.ts";
 import { TableChoice } from "../cdc/index.ts";
 import type { ServerConnection } from "./protocol/connection.ts";
+import { ServerError } from "./protocol/errors.ts";
 import { logIn } from "./protocol/login.ts";
-import { cascadeProblem, cascadeStep } from "./reader/foreign-keys.ts";
+import { type Provider, providerOf } from "./providers.ts";
+import { cascadeProblem, cascadeStep, findCascading } from "./reader/foreign-keys.ts";
+import { deniedNumbers } from "./reader/problems.ts";
 import { idOf, isBuiltIn } from "./reader/schema-store.ts";
 import { learnFacts, type ServerFacts } from "./reader/server-facts.ts";
 import { findTables } from "./reader/snapshot-schema.ts";
@@ -12,6 +15,7 @@ import type { TableName } from "./tables/definitions.ts";
 
 const connectTimeoutMs = 10_000;
 const tablesShownMax = 10;
+const lockWaitSecondsMax = 10;
 const daySeconds = 86_400;
 
 export const checkMysql: DatabaseCheck = async (url, { publishes = false, tables: included }) => {
@@ -26,35 +30,47 @@ export const checkMysql: DatabaseCheck = async (url, { publishes = false, tables
     tls: { mode: url.protocol === "mariadb:" ? "disabled" : "preferred", material: {} },
   });
   try {
-    const facts = await learnFacts(connection);
     const config = {
       ...(included === undefined ? {} : { "table.include.list": included }),
       ...(database === "" ? {} : { "database.include.list": database.replaceAll(/\W/gu, "\\$&") }),
     };
     const choice = new TableChoice({ config, namespaceWord: "database", isBuiltIn });
-    const tables = (await findTables(connection)).filter((table) => choice.has(idOf(table)));
-    const cascades = await cascadeProblem(connection, facts, (table) => choice.has(idOf(table)));
-    return [
-      ...checkLog(facts),
-      await checkKeptLog(connection),
-      ...(await checkRights(connection)),
-      await checkKeys(connection, tables),
-      ...(publishes ? [listing(tables.map(idOf))] : []),
-      ...(cascades === null ? [] : [lacking("warning", "foreign keys", cascades, { nextStep: cascadeStep })]),
-    ];
+    return await checkServer(connection, choice, publishes);
   } finally {
     connection.close();
   }
 };
 
-function checkLog({ isMariadb, variables, version }: ServerFacts): DatabaseFinding[] {
+export async function checkServer(
+  connection: ServerConnection,
+  choice: Pick<TableChoice, "has">,
+  publishes: boolean,
+): Promise<DatabaseFinding[]> {
+  await connection.query(`SET SESSION lock_wait_timeout=${lockWaitSecondsMax}`);
+  const facts = await learnFacts(connection);
+  const provider = await providerOf(connection);
+  const tables = (await findTables(connection)).filter((table) => choice.has(idOf(table)));
+  const cascades = cascadeProblem(await findCascading(connection, facts, choice));
+  const ofTables = [
+    ...(await checkRights(connection, tables)),
+    await checkKeys(connection, tables),
+    ...(publishes ? [listing(tables.map(idOf))] : []),
+    ...(cascades === null ? [] : [lacking("warning", "foreign keys", cascades, { nextStep: cascadeStep })]),
+  ];
+  // The retention is asked for last, because on RDS that uses the connection up.
+  return [...checkLog(facts, provider), await checkKeptLog(connection, provider), ...ofTables];
+}
+
+function checkLog({ isMariadb, variables, version }: ServerFacts, provider: Provider | null): DatabaseFinding[] {
   const number = [Math.floor(version / 10_000), Math.floor(version / 100) % 100].join(".");
   const findings = [fine("version", `${isMariadb ? "MariaDB" : "MySQL"} ${number}`)];
   if (variables.get("log_bin") !== "ON")
     return [
       ...findings,
       lacking("problem", "log", "the server writes no binlog", {
-        nextStep: "Add log_bin and server_id=1 to the server's section of its configuration, and restart it",
+        nextStep:
+          provider?.enableLog ??
+          "Add log_bin and server_id=1 to the server's section of its configuration, and restart it",
       }),
     ];
   for (const [name, wanted] of [
@@ -63,13 +79,15 @@ function checkLog({ isMariadb, variables, version }: ServerFacts): DatabaseFindi
   ] as const) {
     const value = (variables.get(name) ?? wanted).toUpperCase();
     const text = `${name} is ${value}`;
-    const nextStep = "Add it to the server's configuration too, and restart the programs that write";
+    const step =
+      provider === null ? "Add it to the server's configuration too" : `Set ${name}=${wanted} in ${provider.settings}`;
+    const nextStep = `${step}, and restart the programs that write`;
     findings.push(
       value.startsWith(wanted)
         ? fine("log", text)
         : lacking("problem", "log", `${text}, so the log does not have all values`, {
             nextStep,
-            sql: [`SET GLOBAL ${name} = '${wanted}';`],
+            sql: provider !== null ? [] : [`SET GLOBAL ${name} = '${wanted}';`],
           }),
     );
   }
@@ -82,18 +100,22 @@ function checkLog({ isMariadb, variables, version }: ServerFacts): DatabaseFindi
   return findings;
 }
 
-async function checkKeptLog(connection: ServerConnection): Promise<DatabaseFinding> {
+async function checkKeptLog(connection: ServerConnection, provider: Provider | null): Promise<DatabaseFinding> {
   const rows = await connection.query(
     "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('binlog_expire_logs_seconds', 'expire_logs_days')",
   );
   const values = new Map(rows.map(([name, value]) => [name!, Number(value)]));
   const seconds = values.get("binlog_expire_logs_seconds") || (values.get("expire_logs_days") ?? 0) * daySeconds;
+  const managed = await provider?.keptLog(connection, seconds);
+  if (managed) return managed;
   if (seconds === 0) return fine("kept log", "the server removes no log by itself");
   const text = `the log is kept for ${(seconds / daySeconds).toFixed(1)} days`;
   if (seconds >= daySeconds) return fine("kept log", text);
-  return lacking("warning", "kept log", `${text}; a connector that is stopped for longer needs a new snapshot`, {
-    sql: ["SET GLOBAL binlog_expire_logs_seconds = 604800;"],
-  });
+  const remedy =
+    provider === null
+      ? { sql: ["SET GLOBAL binlog_expire_logs_seconds = 604800;"] }
+      : { nextStep: `Set binlog_expire_logs_seconds=604800 in ${provider.settings}` };
+  return lacking("warning", "kept log", `${text}; a connector that is stopped for longer needs a new snapshot`, remedy);
 }
 
 /** The privileges that the connector needs. Each is listed with the other names that servers have for it. */
@@ -103,23 +125,40 @@ const neededRights: readonly (readonly string[])[] = [
   ["REPLICATION CLIENT", "BINLOG MONITOR"],
 ];
 
-async function checkRights(connection: ServerConnection): Promise<DatabaseFinding[]> {
+/** The number of MySQL's error for a column that the user may not read. */
+const columnDeniedNumber = 1143;
+
+/** Privileges on databases and tables have patterns, roles and exceptions, so the tables are tried. */
+async function mayRead(connection: ServerConnection, tables: readonly TableName[]): Promise<boolean> {
+  try {
+    for (const table of tables) await connection.query(`SELECT * FROM ${quoteTable(table)} LIMIT 0`);
+    return tables.length > 0;
+  } catch (error) {
+    if (error instanceof ServerError && (deniedNumbers.has(error.number) || error.number === columnDeniedNumber))
+      return false;
+    throw error;
+  }
+}
+
+async function checkRights(connection: ServerConnection, tables: readonly TableName[]): Promise<DatabaseFinding[]> {
   const [[user]] = (await connection.query("SELECT CURRENT_USER()")) as [[string]];
   const account = user.replace(/^(.*)@(.*)$/, "'$1'@'$2'");
   const grants = (await connection.query("SHOW GRANTS")).map(([grant]) => grant!);
   const everywhere = grants.flatMap((grant) => /^GRANT (.+) ON \*\.\* /.exec(grant)?.[1]?.split(", ") ?? []);
   const has = (names: readonly string[]): boolean =>
     everywhere.includes("ALL PRIVILEGES") || names.some((name) => everywhere.includes(name));
+  const readable = has(["SELECT"]) ? "all tables" : "the chosen tables that it can see";
+  if (!has(["SELECT"]) && (await mayRead(connection, tables))) everywhere.push("SELECT");
   const missing = neededRights.filter((names) => !has(names)).map(([name]) => name!);
   const findings = [
     missing.length === 0
-      ? fine("rights", `${user} may read the log and all tables`)
+      ? fine("rights", `${user} may read the log and ${readable}`)
       : lacking("problem", "rights", `${user} lacks ${missing.join(", ")}`, {
           sql: [`GRANT ${missing.join(", ")} ON *.* TO ${account};`],
           ...(missing.join() === "SELECT" ? { nextStep: "SELECT on the connector's own databases is enough" } : {}),
         }),
   ];
-  if (!has(["RELOAD"]) && !has(["LOCK TABLES"]))
+  if (!has(["RELOAD"]) && !grants.some((grant) => /^GRANT .*(LOCK TABLES|ALL PRIVILEGES).* ON .*\.\* /.test(grant)))
     findings.push(
       lacking("warning", "rights", `${user} may lock neither the server nor tables for the beginning of a snapshot`, {
         sql: [`GRANT RELOAD ON *.* TO ${account};`],

@@ -6,6 +6,7 @@
 //   row         how many rows of the event after them are done
 import type { Position } from "@blumfeld/connect";
 import { type GtidSet, parseGtids } from "./gtid-set.ts";
+import { originField } from "./log-origin.ts";
 
 export interface LogStart {
   readonly file: string;
@@ -14,6 +15,8 @@ export interface LogStart {
   readonly gtids: string | null;
   readonly eventsDone: number;
   readonly rowsDone: number;
+  /** The history to which the place belongs, as `originText` writes it. */
+  readonly origin?: string;
 }
 
 export function readOffset(offset: Position): LogStart {
@@ -33,6 +36,8 @@ export class LogPosition {
   /** The GTID of the transaction that is being read; null if there is none. */
   gtid: string | null = null;
   serverId = 0;
+  /** As `originText` writes it. */
+  origin: string | undefined;
   readonly #gtids: GtidSet | null;
   #restartFile: string;
   #restartPosition: number;
@@ -43,6 +48,7 @@ export class LogPosition {
 
   constructor(start: LogStart, isMariadb: boolean) {
     this.file = start.file;
+    this.origin = start.origin;
     this.#restartFile = start.file;
     this.#restartPosition = start.position;
     this.#gtids = start.gtids === null ? null : parseGtids(start.gtids, isMariadb);
@@ -96,7 +102,7 @@ export class LogPosition {
    * offset.
    */
   offset(seconds: number, rowsDone = 0): Position {
-    return {
+    const offset: Record<string, string | number> = {
       ts_sec: seconds,
       file: this.#restartFile,
       pos: this.#restartPosition,
@@ -105,6 +111,8 @@ export class LogPosition {
       ...(this.serverId === 0 ? {} : { server_id: this.serverId }),
       ...(this.#eventsDone === 0 ? {} : { event: this.#eventsDone }),
     };
+    if (this.origin !== undefined) offset[originField] = this.origin;
+    return offset;
   }
 }
 
@@ -127,7 +135,7 @@ function compareWithin(one: LogStart, other: LogStart): number {
 }
 
 /** Compares binlog files by the number at the end of their names. As text, `bin.1000000` would come before `bin.999999`. */
-function compareFiles(one: string, other: string): number {
+export function compareFiles(one: string, other: string): number {
   const numberOf = (file: string): number => Number(/\d+$/.exec(file)?.[0] ?? 0);
   return numberOf(one) - numberOf(other);
 }

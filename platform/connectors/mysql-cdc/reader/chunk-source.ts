@@ -6,6 +6,7 @@ import { type ChunkRequest, type ChunkSource, type KeyTexts, type Table, windowM
 import type { ServerConnection, TextRow } from "../protocol/connection.ts";
 import type { ColumnDefinition, TableDefinition } from "../tables/definitions.ts";
 import type { RowFormats } from "../values/table-format.ts";
+import { yielding } from "./held-tables.ts";
 import { explained } from "./problems.ts";
 import type { SchemaStore } from "./schema-store.ts";
 import type { Sessions } from "./sessions.ts";
@@ -44,11 +45,15 @@ class MysqlChunkSource implements ChunkSource {
    * Runs a statement after the server has answered the previous one, and returns all rows. Without this wait, two statements could overlap: the connector may
    * find a mark of the snapshot in the binlog before the server has answered the INSERT that wrote the mark, and the snapshot then begins with its next chunk.
    */
-  #rows(sql: string): Promise<TextRow[]> {
+  #rows(sql: string, table?: TableDefinition): Promise<TextRow[]> {
     const answer = this.#queries.run(async () => {
       this.#connection ??= this.#open();
+      const connection = await this.#connection;
       const rows: TextRow[] = [];
-      for await (const batch of (await this.#connection).rows(sql)) for (const row of batch) rows.push(row);
+      const read = async (): Promise<void> => {
+        for await (const batch of connection.rows(sql)) for (const row of batch) rows.push(row);
+      };
+      await (table === undefined ? read() : yielding(this.#options.sessions, connection, table, read));
       return rows;
     });
     return answer.catch((error: unknown) => {
@@ -81,7 +86,7 @@ class MysqlChunkSource implements ChunkSource {
     const where = condition === null ? "" : ` WHERE ${condition}`;
     const list = keys.map(keyExpression).join(", ");
     const sql = `SELECT ${list} FROM ${quoteTable(definition)}${where} ORDER BY ${order} LIMIT 1`;
-    const [row] = await this.#rows(sql);
+    const [row] = await this.#rows(sql, definition);
     return row === undefined ? null : keyTexts(keys, row);
   }
 
@@ -104,7 +109,7 @@ class MysqlChunkSource implements ChunkSource {
     const sql = `SELECT ${columnList(definition)}, ${expressions.join(", ")} FROM ${quoteTable(definition)} WHERE ${conditions.join(" AND ")} ORDER BY ${expressions.join(", ")} LIMIT ${rowsMax}`;
     const format = this.#options.formats.of(definition);
     const count = definition.columns.length;
-    const found = await this.#rows(sql);
+    const found = await this.#rows(sql, definition);
     const last = found.at(-1);
     return {
       rows: found.map((row) => format.fromText(row.slice(0, count))),

@@ -2,7 +2,7 @@
 import { expect, test, vi } from "vitest";
 import type { ServerConnection } from "../protocol/connection.ts";
 import { ServerError } from "../protocol/errors.ts";
-import { HeldTables } from "./held-tables.ts";
+import { HeldTables, yielding } from "./held-tables.ts";
 
 function holding() {
   const query = vi.fn(async (_: string) => []);
@@ -35,4 +35,31 @@ test("all checks share one connection", async () => {
   await held.isBlocking();
   await held.isBlocking();
   expect(query.mock.calls.filter(([sql]) => sql.startsWith("SET SESSION"))).toHaveLength(1);
+});
+
+test("a migration of a table that was released during the check does not wait", async () => {
+  const { held, query } = holding();
+  await held.isBlocking();
+  query.mockRejectedValueOnce(new ServerError(1205, "", "timeout"));
+  const answer = held.isBlocking();
+  held.tables = [];
+  expect(await answer).toBe(false);
+});
+
+test("a query for which a migration waits is ended on the server too", async () => {
+  const query = vi.fn(async (sql: string) =>
+    sql.startsWith("SELECT") ? Promise.reject(new ServerError(1205, "", "timeout")) : [],
+  );
+  const probe = { query, close: vi.fn() } as unknown as ServerConnection;
+  const reader = {} as ServerConnection;
+  const sessions = { connect: async () => probe, end: (each: ServerConnection) => each.close(), idOf: () => "7" };
+  const endless = () =>
+    new Promise((_, reject) => {
+      reader.close = reject;
+    });
+  await expect(yielding(sessions, reader, { database: "shop", name: "orders" }, endless)).rejects.toThrow(
+    "was waiting",
+  );
+  expect(query).toHaveBeenLastCalledWith("KILL 7");
+  await vi.waitFor(() => expect(probe.close).toHaveBeenCalledOnce());
 });

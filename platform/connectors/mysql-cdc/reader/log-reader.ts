@@ -9,12 +9,14 @@ import type {
   SchemaChangeRecords,
   TableChoice,
 } from "../../cdc/index.ts";
+import { eventTypes } from "../binlog/event-types.ts";
 import type { BinlogEvent, EventHeader } from "../binlog/events.ts";
 import type { GtidEvent } from "../binlog/gtid-events.ts";
 import type { QueryEvent } from "../binlog/query-event.ts";
 import type { RowsEvent } from "../binlog/rows.ts";
 import type { TableMap } from "../binlog/table-map.ts";
 import type { GtidSources } from "../position/gtid-sources.ts";
+import { creationOf, originText } from "../position/log-origin.ts";
 import { LogPosition, type LogStart } from "../position/log-position.ts";
 import { requestPositionMax } from "../protocol/binlog-request.ts";
 import type { ColumnMoves } from "../tables/definitions.ts";
@@ -24,11 +26,12 @@ import type { Transaction } from "../transactions/transaction.ts";
 import { textDecoding } from "../values/character-sets.ts";
 import type { RowFormats } from "../values/table-format.ts";
 import { type FailureMode, failed } from "./failure.ts";
+import type { CascadeWatch } from "./foreign-keys.ts";
 import type { FoundValues, ValueSearch } from "./missing-values.ts";
 import type { PreparedSearch } from "./prepared-search.ts";
 import { RowRecords } from "./row-records.ts";
 import { idOf, type SchemaStore } from "./schema-store.ts";
-import { isStrictMode, type ServerFacts } from "./server-facts.ts";
+import { isStrictMode, type ServerFacts, serverName } from "./server-facts.ts";
 import type { Signals } from "./signals.ts";
 import type { ChangePlace, SourceFields } from "./source-fields.ts";
 import { checkRowStatement, effectsOf, recordsOf } from "./statement-records.ts";
@@ -68,6 +71,7 @@ export interface LogReaderOptions {
   /** Reports something that a table's topic lacks for good. */
   readonly lose?: (loss: Loss) => void;
   readonly watch?: Pick<TableWatch, "onStatement">;
+  readonly cascades?: Pick<CascadeWatch, "onStatement">;
   readonly signals: Signals | null;
   readonly logger: Logger;
   readonly nowMs: () => number;
@@ -109,6 +113,8 @@ export class LogReader {
    * beginning. 0: no events are left out.
    */
   #repeatedUntil: number;
+  /** Which server has created the present binlog file, and when. */
+  #fileCreation = "";
 
   /** `lastOffset`: the stored offset, from which the caller has made `start`; null if no offset is stored. */
   constructor(options: LogReaderOptions, start: LogStart, lastOffset: Position | null) {
@@ -173,6 +179,7 @@ export class LogReader {
   onEvent(event: BinlogEvent): Promise<void> | null {
     const { body, header } = event;
     const end = this.#endOf(header);
+    if (header.type === eventTypes.formatDescription) this.#fileCreation = creationOf(header);
     if (end !== 0 && end <= this.#repeatedUntil) return null;
     if (body.kind !== "transaction") return this.#committed.add(event, end - header.bytes, end);
     return this.#onTransaction(body.events, end - header.bytes, end);
@@ -261,6 +268,7 @@ export class LogReader {
     const { records } = this.#options;
     const { position } = this;
     position.beginTransaction();
+    this.#noteOrigin();
     this.#isOpen = isOpen;
     const id = position.gtid ?? `file=${position.file},pos=${position.offset(0).pos}`;
     if (records.transactions === null || this.#isLeftOut || !records.transactions.begin(id)) return null;
@@ -268,8 +276,19 @@ export class LogReader {
     return this.add([records.transactions.beginning(header.seconds * 1000, offset)], header.bytes);
   }
 
+  /** A transaction is passed on only when its last event was read, so the origin covers all of it. */
+  #noteOrigin(): void {
+    const { position } = this;
+    if (position.origin === undefined) return;
+    const { file, gtid } = position;
+    const server = serverName(this.#options.facts);
+    const { epoch } = this.#options.source.block;
+    position.origin = originText({ server, epoch, file, creation: this.#fileCreation, end: this.#lastEnd, gtid });
+  }
+
   #endTransaction(header: EventHeader, end: number, made: readonly SourceRecord[] = []): Promise<void> | null {
     const { records } = this.#options;
+    if (!this.#isOpen) this.#noteOrigin();
     this.position.endTransaction(end);
     this.#skipped = null;
     this.#isOpen = false;
@@ -320,6 +339,7 @@ export class LogReader {
   async #onStatement(sql: string, body: QueryEvent, header: EventHeader, start: number, end: number): Promise<void> {
     const { nowMs, records, signals, store } = this.#options;
     const { position } = this;
+    this.#noteOrigin();
     const isRepeated = this.#isOpen && this.#skipped !== null && position.eventsDone < this.#skipped.events;
     const moves: ColumnMoves[] = [];
     const effects = isRepeated ? [] : effectsOf(sql, body, this.#options, (found) => moves.push(found));
@@ -327,6 +347,7 @@ export class LogReader {
       if (effect.kind === "rows" && !this.#isLeftOut) await checkRowStatement(effect, this.#options);
     signals?.onStatement(effects);
     await this.#options.watch?.onStatement(effects, { moves: moves[0], isStrict: isStrictMode(body.session.sqlMode) });
+    await this.#options.cascades?.onStatement(effects);
     const made: SourceRecord[] = [];
     const place = { ...this.placeOf(header, start), query: null };
     // `at` is the position from which the new table definitions apply. It is stored in the schema history. After a restart, the connector may continue at the

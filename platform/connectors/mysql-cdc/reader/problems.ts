@@ -22,6 +22,19 @@ export class LogRemoved extends Error {
   override name = "LogRemoved";
 }
 
+/** Thrown if the stored offset belongs to another history than the server's. */
+export class LogForked extends LogRemoved {
+  readonly reason: string;
+
+  constructor(difference: string) {
+    const reason = `the connector's position is not in the server's history, as after a restore, a reset of the binlog or a failover to a replica that lagged (${difference})`;
+    super(
+      `${reason}. Connect to a server that has this position, or set blumfeld.resync.mode=auto to read all tables again`,
+    );
+    this.reason = reason;
+  }
+}
+
 export function explained(error: unknown, start: LogStart | null): unknown {
   if (error instanceof ConnectionLost) return new RetriableError(error.message, { cause: error });
   if (!(error instanceof ServerError)) return error;

@@ -64,9 +64,21 @@ export async function readAgain(parts: ResyncParts, id: TableId, reading: TableR
     if (connection !== undefined) sessions.end(connection);
   };
   reading.signal.addEventListener("abort", close, { once: true });
+  const giveWay = (): void => {
+    if (connection !== undefined) held.evict(sessions.idOf(connection));
+    reading.lockHolder.giveWay();
+  };
   try {
     await watchingLocks(
-      { ...reading.lockHolder, timers: systemTimers, logger, isBlocking: held.isBlocking },
+      // MySQL takes a second to show that a migration waits, which leaves no reading time to finish.
+      {
+        ...reading.lockHolder,
+        isRepeatable: () => true,
+        giveWay,
+        timers: systemTimers,
+        logger,
+        isBlocking: held.isBlocking,
+      },
       async () => {
         connection = await sessions.connect();
         await read(parts, id, reading, connection, held);

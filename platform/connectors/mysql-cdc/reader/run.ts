@@ -3,6 +3,7 @@
 import type { Position } from "@blumfeld/connect";
 import { sleep } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
+import { nextEpoch } from "../../base/log-position.ts";
 import { startMarking } from "../../base/marking.ts";
 import {
   areMarksDeleted,
@@ -13,19 +14,21 @@ import {
 } from "../../cdc/index.ts";
 import { type HistoryTopic, noHistory } from "../history/history-topic.ts";
 import { GtidSources } from "../position/gtid-sources.ts";
+import { originOf, originText } from "../position/log-origin.ts";
 import { LogPosition, type LogStart, readOffset } from "../position/log-position.ts";
 import type { ServerConnection } from "../protocol/connection.ts";
 import { chunkSource } from "./chunk-source.ts";
-import { cascadeProblem, cascadeStep } from "./foreign-keys.ts";
+import { CascadeWatch } from "./foreign-keys.ts";
 import { heartbeats, positions } from "./heartbeats.ts";
 import { logEndReader } from "./log-end.ts";
 import { LogProgress } from "./log-progress.ts";
 import { LogReader } from "./log-reader.ts";
-import { explained, LogRemoved } from "./problems.ts";
+import { explained, LogForked, LogRemoved } from "./problems.ts";
 import { readAgain, tableRecordsOf } from "./read-again.ts";
 import { type Common, type MysqlReaderOptions, RunParts } from "./run-parts.ts";
 import { idOf, type SchemaStore } from "./schema-store.ts";
-import { learnFacts, logProblems, type ServerFacts } from "./server-facts.ts";
+import { learnFacts, logProblems, type ServerFacts, serverName } from "./server-facts.ts";
+import { forkOf, originAt, serverLog } from "./server-history.ts";
 import type { Sessions } from "./sessions.ts";
 import { Signals } from "./signals.ts";
 import { Snapshot } from "./snapshot.ts";
@@ -64,19 +67,25 @@ export class Run {
   }
 
   async read(hasStarted: boolean, at: { start: LogStart | null }): Promise<void> {
-    const { logger, settings } = this.#options;
+    const { config, settings } = this.#options;
+    const { from } = this.#run;
     const control = await this.#sessions.connect();
     const facts = await learnFacts(control);
     const [problem] = logProblems(facts);
     if (problem !== undefined) throw new Error(problem);
-    const cascades = await cascadeProblem(control, facts, (table) => this.#parts.choice.has(idOf(table)));
-    this.#run.notices.set("foreign keys", cascades === null ? null : `${cascades}. ${cascadeStep}`);
     const store = this.#parts.storeFor(facts);
     const mode = settings.get("snapshot.mode").toLowerCase();
-    const plan = planStart({ mode, offset: this.#run.from, hasStarted, config: this.#options.config });
+    const plan = planStart({ mode, offset: from, hasStarted, config });
     if (plan.snapshot === null && !plan.isFollowed) return this.#endEarly();
     if (!(await this.#topic.exists())) await this.#topic.create();
-    const { offset, start } = await this.#begin(plan, control, facts, store);
+    const origin = from && originOf(from);
+    this.#parts.source.block.epoch = origin?.epoch ?? 0;
+    if (origin !== null && origin.server !== serverName(facts)) this.#beginEpoch();
+    const fork = from && (await forkOf(serverLog(this.#sessions, facts), from, GtidSources.of(config)));
+    const { offset, start } =
+      fork === null
+        ? await this.#begin(plan, control, facts, store)
+        : { start: await this.#beginAfterGap(new LogForked(fork), plan, facts, store), offset: null };
     // A worker's connector often starts before its tables exist, but a SQL table stands for one that should be there.
     if (this.#options.history !== undefined && !store.catalog.tables.some((table) => store.reads(table)))
       this.#run.notices.set("tables", "No table that this user may read matches 'database-name' and 'table-name'.");
@@ -88,16 +97,42 @@ export class Run {
     } catch (error) {
       const removed = explained(error, start);
       if (!(removed instanceof LogRemoved)) throw error;
-      const { isAutomatic } = this.#run.resyncs;
-      const goesOn = isAutomatic || plan.isRepeatedWithoutLog;
-      const step = goesOn ? "" : ". The connector continues with blumfeld.resync.mode=auto";
-      await this.#parts.watch.onLogLost(`the server has removed the binlog that came next${step}`);
-      if (!goesOn) throw error;
-      logger.warn({ error: removed }, "the binlog that comes next was removed, so the connector takes a new snapshot");
-      // In the automatic mode each table is read afterwards, with a truncate record.
-      at.start = await this.#snapshot(facts, store).read(isAutomatic ? null : this.#rowsOf());
-      await this.#follow(facts, store, at.start, null);
+      const emptyStore = this.#parts.storeFor(facts);
+      at.start = await this.#beginAfterGap(removed, { ...plan, snapshot: null }, facts, emptyStore);
+      await this.#follow(facts, emptyStore, at.start, null);
     }
+  }
+
+  /** Reports a lost binlog. Takes a new snapshot into the empty `store` if the settings allow that, or else throws. */
+  async #beginAfterGap(error: LogRemoved, plan: StartPlan, facts: ServerFacts, store: SchemaStore): Promise<LogStart> {
+    const { connected, from, resyncs } = this.#run;
+    const goesOn = resyncs.isAutomatic || plan.isRepeatedWithoutLog || plan.snapshot !== null;
+    const reason = error instanceof LogForked ? error.reason : "the server has removed the binlog that came next";
+    await this.#parts.watch.onLogLost(
+      goesOn ? reason : `${reason}. The connector continues with blumfeld.resync.mode=auto`,
+    );
+    if (!goesOn) throw error;
+    this.#options.logger.warn({ error }, `${reason}, so the connector takes a new snapshot`);
+    connected();
+    // Without an origin, a binlog that was reset looks like one that was removed.
+    if (error instanceof LogForked || (from !== null && originOf(from) === null)) this.#beginEpoch();
+    // In the automatic mode each table is read afterwards, with a truncate record.
+    const hasRows = plan.snapshot?.hasRows ?? !resyncs.isAutomatic;
+    const snapshot = new Snapshot({ ...this.#parts.snapshotOptions(facts, store), followsGap: true });
+    return snapshot.read(hasRows ? this.#rowsOf() : null);
+  }
+
+  /** Tells the sinks that the next records are later than all before, although their positions may be lower. */
+  #beginEpoch(): void {
+    const { block } = this.#parts.source;
+    block.epoch = nextEpoch(block.epoch, this.#options.nowMs());
+  }
+
+  /** An offset without an origin on this server gets `end`, the binlog's end, until the next transaction is read. */
+  async #originFor(offset: Position | null, end: LogStart, facts: ServerFacts): Promise<string> {
+    const stored = offset && originOf(offset);
+    if (stored?.server === serverName(facts)) return originText(stored);
+    return originAt(serverLog(this.#sessions, facts), end, this.#parts.source.block.epoch, stored?.gtid ?? null);
   }
 
   /**
@@ -187,14 +222,19 @@ export class Run {
     const failure = { error: null as unknown };
     const connection = await this.#sessions.connect();
     const sources = GtidSources.of(config);
-    const wanted = sources?.startAt(start, (await currentStart(connection, facts)).gtids) ?? start;
+    const end = await currentStart(connection, facts);
+    const origin = start.origin ?? (await this.#originFor(offset, end, facts));
+    const wanted = { ...(sources?.startAt(start, end.gtids) ?? start), origin };
+    const { choice, watch } = this.#parts;
+    const cascades = new CascadeWatch({ server: this.#sessions, facts, choice, watch, notices: this.#run.notices });
+    await cascades.begin(connection);
     const fail = (error: unknown): void => {
       failure.error = error;
       connection.close();
     };
     const signals = this.#signals(common, fail);
     const reader = new LogReader(
-      { ...this.#parts.logOptions(facts, store), formats: common.formats, signals, watch: this.#parts.watch },
+      { ...this.#parts.logOptions(facts, store), formats: common.formats, signals, watch, cascades },
       wanted,
       offset,
     );

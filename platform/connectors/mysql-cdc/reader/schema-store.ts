@@ -5,9 +5,11 @@ import { SqlProblem } from "../ddl/lexer.ts";
 import { applyStatement, type SchemaChange, type TableChange } from "../ddl/statements.ts";
 import { type HistoryEntry, historyText, parseHistory } from "../history/history-record.ts";
 import type { HistoryTopic } from "../history/history-topic.ts";
+import { originField } from "../position/log-origin.ts";
 import { isAtOrBefore, type LogStart, readOffset } from "../position/log-position.ts";
 import { Catalog } from "../tables/catalog.ts";
 import type { TableDefinition, TableName } from "../tables/definitions.ts";
+import { quoteName, quoteTable } from "./sql-text.ts";
 
 export interface SchemaStoreOptions {
   readonly topic: HistoryTopic;
@@ -39,6 +41,13 @@ function withIndexesOf(stored: TableDefinition, parsed: TableDefinition | null):
   return { ...stored, hasPrimaryKey, ...(uniqueIndexes === undefined ? {} : { uniqueIndexes }) };
 }
 
+/** With GTIDs, the file and position before a statement depend on the server, and on where its connection has begun. */
+const placeOf = ({ file, gtids, pos }: Position): string => JSON.stringify(gtids ?? [file, pos]);
+
+/** Is the same each time that a statement of the binlog is read. */
+const identityOf = (entry: HistoryEntry): string =>
+  placeOf(entry.position) + historyText({ ...entry, position: {}, timeMs: 0 });
+
 export const idOf = ({ database, name }: TableName) => ({ namespace: database, name });
 
 export class SchemaStore {
@@ -46,6 +55,11 @@ export class SchemaStore {
   readonly #options: SchemaStoreOptions;
   /** The server's character set, as the history's last snapshot names it. */
   #serverCharset: string | null = null;
+  /**
+   * The identities of the history's last entries, which lie after the restored position. A statement is stored before
+   * the offset behind it is, so a run that ends in between leaves such entries, and the next run reads them again.
+   */
+  #ahead: string[] = [];
 
   constructor(options: SchemaStoreOptions) {
     this.#options = options;
@@ -59,22 +73,46 @@ export class SchemaStore {
   async restore(at: LogStart): Promise<boolean> {
     const { isMariadb, partition, topic } = this.#options;
     let isFound = false;
-    /** The statements at the last position. Those that a restart has read twice are in the history twice. */
+    /** The statements at the last position. Debezium and earlier releases store those twice that they read twice. */
     let last = { at: "", statements: new Set<string>() };
     for await (const text of topic.read()) {
       const entry = parseHistory(text);
       if (entry === null || entry.source.server !== partition.server) continue;
       // A change after `at` is left out here: the connector will find it again in the binlog.
-      if (!isAtOrBefore(readOffset(entry.position), at, isMariadb)) continue;
+      if (!isAtOrBefore(readOffset(entry.position), at, isMariadb)) {
+        this.#ahead.push(identityOf(entry));
+        continue;
+      }
+      this.#ahead = [];
       isFound = true;
-      const { file, gtids, pos, snapshot } = entry.position;
-      const place = JSON.stringify([file, pos, gtids]);
+      const { snapshot } = entry.position;
+      const place = placeOf(entry.position);
       if (place !== last.at) last = { at: place, statements: new Set() };
       const isRepeated = snapshot === undefined && last.statements.has(entry.ddl);
       if (snapshot === undefined) last.statements.add(entry.ddl);
       this.#apply(isRepeated ? { ...entry, ddl: "" } : entry);
     }
     return isFound;
+  }
+
+  /**
+   * Returns statements that drop all tables and databases of the history. They precede the snapshot after a lost
+   * binlog. The server may pass the positions of lost statements again, and these must then have no effect.
+   */
+  async dropsOfAll(): Promise<SchemaChange[]> {
+    const { partition, topic } = this.#options;
+    const drops = new Map<string, SchemaChange>();
+    const add = (database: string, ddl: string, changes: TableChange[]): void =>
+      void drops.set(ddl, { kind: "schema", database, ddl, changes });
+    for await (const text of topic.read()) {
+      const entry = parseHistory(text);
+      if (entry === null || entry.source.server !== partition.server) continue;
+      if (databaseStatement.test(entry.ddl))
+        add(entry.database, `DROP DATABASE IF EXISTS ${quoteName(entry.database)}`, []);
+      for (const { table } of entry.changes)
+        add(table.database, `DROP TABLE IF EXISTS ${quoteTable(table)}`, [{ type: "DROP", table }]);
+    }
+    return [...drops.values()];
   }
 
   /**
@@ -148,16 +186,19 @@ export class SchemaStore {
   }
 
   /** Writes changes to the schema history. Resolves when Kafka has stored them. Only then may records with the new definition follow. */
-  async record(changes: readonly SchemaChange[], position: Position, timeMs: number): Promise<void> {
+  async record(changes: readonly SchemaChange[], offset: Position, timeMs: number): Promise<void> {
     const { partition, topic } = this.#options;
-    const kept = changes.filter((change) => this.#keeps(change));
-    if (kept.length === 0) return;
-    const texts = kept.map((change) => {
+    const { [originField]: _, ...position } = offset;
+    const texts: string[] = [];
+    for (const change of changes.filter((each) => this.#keeps(each))) {
       this.#noteServerCharset(change.ddl);
       const serverCharset = change.serverCharset === this.#serverCharset ? undefined : change.serverCharset;
-      return historyText({ ...change, serverCharset, source: partition, position, timeMs });
-    });
-    await topic.append(texts);
+      const entry = { ...change, serverCharset, source: partition, position, timeMs };
+      if (this.#ahead.length > 0 && this.#ahead.shift() === identityOf(entry)) continue;
+      this.#ahead = [];
+      texts.push(historyText(entry));
+    }
+    if (texts.length > 0) await topic.append(texts);
   }
 }
 

@@ -59,7 +59,10 @@ async function chunksOf(server: SlowServer) {
     binary: "bytes",
   });
   const source = chunkSource({
-    sessions: { connect: async () => connection } as unknown as Sessions,
+    sessions: {
+      connect: vi.fn(async () => new ServerConnection(new SlowServer())).mockResolvedValueOnce(connection),
+      end() {},
+    } as unknown as Sessions,
     store: { catalog } as SchemaStore,
     formats,
     isCaptured: () => true,

@@ -28,7 +28,12 @@ const wanted = [
   "log_bin",
   "lower_case_table_names",
   "server_id",
+  "server_uuid",
 ];
+
+/** The name under which the server makes GTIDs. */
+export const serverName = ({ isMariadb, variables }: ServerFacts): string =>
+  variables.get(isMariadb ? "server_id" : "server_uuid") ?? "";
 
 export async function learnFacts(connection: ServerConnection): Promise<ServerFacts> {
   const names = wanted.map((name) => `'${name}'`).join(",");

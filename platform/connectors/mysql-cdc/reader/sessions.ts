@@ -9,6 +9,9 @@ import { type Login, logIn } from "../protocol/login.ts";
  */
 const patienceSeconds = 86_400;
 
+/** How long a connection that holds no lock waits for one. The default of MySQL is a year. */
+const lockWaitSecondsMax = 60;
+
 const sessionValues =
   "time_zone='+00:00', sql_mode='', autocommit=1, sql_select_limit=18446744073709551615, sql_big_selects=1, sql_quote_show_create=1, sql_auto_is_null=0";
 
@@ -17,6 +20,8 @@ export class Sessions {
   readonly #statements: readonly string[];
   readonly #signal: AbortSignal;
   readonly #open = new Set<ServerConnection>();
+  /** The server's numbers of the connections. */
+  readonly #ids = new WeakMap<ServerConnection, string>();
   #isClosed = false;
 
   constructor(login: Login, config: Config, signal: AbortSignal) {
@@ -35,9 +40,10 @@ export class Sessions {
     this.#open.add(connection);
     // If reading was stopped during the login, close this connection too.
     if (this.#isClosed || this.#signal.aborted) this.close();
-    const timeouts = `net_write_timeout=${patienceSeconds}, net_read_timeout=${patienceSeconds}, wait_timeout=${patienceSeconds}`;
+    const timeouts = `net_write_timeout=${patienceSeconds}, net_read_timeout=${patienceSeconds}, wait_timeout=${patienceSeconds}, lock_wait_timeout=${lockWaitSecondsMax}`;
     await connection.query(`SET NAMES utf8mb4, SESSION ${sessionValues}, ${timeouts}`);
-    const [[version]] = (await connection.query("SELECT VERSION()")) as [[string]];
+    const [[version, id]] = (await connection.query("SELECT VERSION(), CONNECTION_ID()")) as [[string, string]];
+    this.#ids.set(connection, id);
     // A limit that is meant for the queries of applications would end each snapshot of a large table.
     await connection.query(
       /mariadb/i.test(version) ? "SET max_statement_time=0" : "SET /*!50708 max_execution_time=0, */ autocommit=1",
@@ -54,6 +60,10 @@ export class Sessions {
     } finally {
       this.end(connection);
     }
+  }
+
+  idOf(connection: ServerConnection): string {
+    return this.#ids.get(connection)!;
   }
 
   end(connection: ServerConnection): void {

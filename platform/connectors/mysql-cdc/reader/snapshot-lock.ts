@@ -1,14 +1,13 @@
 // Begins a transaction that sees the database as it was at one moment, and finds the position of this moment in the binlog. In MySQL, programs that write have
 // to wait for a few milliseconds while both happen. In MariaDB they never wait, because it tells the position at which a transaction has begun.
-import type { Logger } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
 import type { LogStart } from "../position/log-position.ts";
 import type { ServerConnection } from "../protocol/connection.ts";
-import { ServerError } from "../protocol/errors.ts";
 import type { TableName } from "../tables/definitions.ts";
-import { deniedNumbers } from "./problems.ts";
 import type { ServerFacts } from "./server-facts.ts";
 import type { Sessions } from "./sessions.ts";
-import { quoteTable, quoteText } from "./sql-text.ts";
+import { quoteText } from "./sql-text.ts";
+import { withWritesPaused } from "./write-pause.ts";
 
 export interface SnapshotLockOptions {
   readonly sessions: Sessions;
@@ -22,10 +21,9 @@ export interface SnapshotLockOptions {
   readonly isUnlocked: boolean;
   /** The connection on which the lock is to stay after the snapshot has begun. Null: it is released at once. */
   readonly locker: ServerConnection | null;
-  /** Whether the whole server is locked only if the user may not lock `tables`. Default: the other way round. */
+  /** Whether the whole server is locked only if `tables` cannot be locked. Default: the other way round. */
   readonly locksOnlyTables?: boolean;
   readonly lockTimeoutMs: number;
-  readonly logger: Logger;
 }
 
 const beginning = "START TRANSACTION WITH CONSISTENT SNAPSHOT";
@@ -46,9 +44,12 @@ export async function beginSnapshot(reader: ServerConnection, options: SnapshotL
   }
   const locker = options.locker ?? (await sessions.connect());
   try {
-    await lock(locker, options);
-    await reader.query(beginning);
-    return await currentStart(reader, facts);
+    const { lockTimeoutMs, locksOnlyTables: prefersTables = false, tables } = options;
+    const pause = { timers: systemTimers, locker, other: reader, tables, prefersTables, lockTimeoutMs };
+    return await withWritesPaused(pause, async () => {
+      await reader.query(beginning);
+      return currentStart(reader, facts);
+    });
   } finally {
     // Closing the connection releases its locks.
     if (options.locker === null) sessions.end(locker);
@@ -87,25 +88,4 @@ export async function currentStart(
     eventsDone: 0,
     rowsDone: 0,
   };
-}
-
-async function lock(locker: ServerConnection, options: SnapshotLockOptions): Promise<void> {
-  const { lockTimeoutMs, locksOnlyTables = false, logger, tables } = options;
-  const lockTables = async (): Promise<void> => {
-    if (tables.length > 0)
-      await locker.query(`LOCK TABLES ${tables.map((table) => `${quoteTable(table)} READ`).join(", ")}`);
-  };
-  const lockServer = async (): Promise<void> => void (await locker.query("FLUSH TABLES WITH READ LOCK"));
-  await locker.query(`SET SESSION lock_wait_timeout=${Math.max(1, Math.ceil(lockTimeoutMs / 1000))}`);
-  try {
-    return await (locksOnlyTables ? lockTables() : lockServer());
-  } catch (error) {
-    if (!(error instanceof ServerError) || !deniedNumbers.has(error.number)) throw error;
-    if (locksOnlyTables) return lockServer();
-    logger.info(
-      {},
-      "the user may not lock the whole server (privilege RELOAD), so the snapshot locks the tables that it reads",
-    );
-  }
-  await lockTables();
 }

@@ -15,6 +15,7 @@ import type {
 import { heartbeatRecord, type LockHolder, type NamePatterns, watchingLocks } from "../../cdc/index.ts";
 import type { SchemaChange } from "../ddl/statements.ts";
 import { shownChanges } from "../history/history-record.ts";
+import { originField } from "../position/log-origin.ts";
 import type { LogStart } from "../position/log-position.ts";
 import type { ServerConnection } from "../protocol/connection.ts";
 import { ServerError } from "../protocol/errors.ts";
@@ -23,6 +24,7 @@ import type { RowFormats } from "../values/table-format.ts";
 import { HeldTables } from "./held-tables.ts";
 import { idOf, type SchemaStore } from "./schema-store.ts";
 import type { ServerFacts } from "./server-facts.ts";
+import { originAt, serverLog } from "./server-history.ts";
 import type { Sessions } from "./sessions.ts";
 import { beginSnapshot } from "./snapshot-lock.ts";
 import { tableRows } from "./snapshot-query.ts";
@@ -51,6 +53,8 @@ export interface SnapshotOptions {
   readonly queue: RecordQueue;
   readonly logger: Logger;
   readonly nowMs: () => number;
+  /** Whether the binlog before this snapshot is lost, so that the schema history may have tables that are gone. */
+  readonly followsGap?: boolean;
   readonly isUnlocked: boolean;
   /** `snapshot.locking.mode=extended`: writers wait until the snapshot has ended. */
   readonly isLockKept: boolean;
@@ -76,8 +80,6 @@ interface SnapshotRun {
   readonly guard: ServerConnection;
   readonly locker: ServerConnection | null;
   readonly held: HeldTables;
-  /** Whether the guard has got its locks. */
-  hasBegun: boolean;
   rowCount: number;
 }
 
@@ -97,7 +99,7 @@ export class Snapshot {
     const reader = await sessions.connect();
     const guard = await sessions.connect();
     const locker = this.#options.isLockKept ? await sessions.connect() : null;
-    const run: SnapshotRun = { reader, guard, locker, held: new HeldTables(sessions), hasBegun: false, rowCount: 0 };
+    const run: SnapshotRun = { reader, guard, locker, held: new HeldTables(sessions), rowCount: 0 };
     const close = (): void => {
       run.held.close();
       for (const connection of [guard, reader, locker]) if (connection !== null) sessions.end(connection);
@@ -106,9 +108,12 @@ export class Snapshot {
       timers: systemTimers,
       logger,
       isBlocking: run.held.isBlocking,
-      isRepeatable: () => !run.hasBegun,
+      isRepeatable: () => true,
       rowCount: () => run.rowCount,
-      giveWay: close,
+      giveWay() {
+        run.held.evict(sessions.idOf(reader));
+        close();
+      },
     };
     try {
       return await watchingLocks(holder, () => this.#read(run, rowsOf));
@@ -122,21 +127,22 @@ export class Snapshot {
   }
 
   async #read(run: SnapshotRun, rowsOf: NamePatterns | null): Promise<LogStart> {
-    const { logger, sessions } = this.#options;
+    const { facts, logger, sessions, source } = this.#options;
     const { guard, locker, reader } = run;
     const found = await findTables(guard);
     const captured = await this.#hold(run, found);
-    run.hasBegun = true;
-    const start = await beginSnapshot(reader, { ...this.#options, tables: captured, locker });
+    const place = await beginSnapshot(reader, { ...this.#options, tables: captured, locker });
+    await reader.query("SAVEPOINT unlocked");
+    const start = { ...place, origin: await originAt(serverLog(sessions, facts), place, source.block.epoch) };
     await this.#checkNoneIsNew(guard, found);
     logger.info(
       { file: start.file, position: start.position, gtids: start.gtids, tables: captured.length },
       "the snapshot begins",
     );
-    const offset = this.#offsetOf(start);
+    const offset = { ...this.#offsetOf(start), [originField]: start.origin };
     const changes = await this.#readSchema(reader, found, offset);
     sessions.end(guard);
-    run.held.tables = [];
+    await releaseTables(run);
     const wanted =
       rowsOf === null
         ? []
@@ -164,6 +170,8 @@ export class Snapshot {
    */
   async #hold({ guard, held }: SnapshotRun, found: readonly FoundTable[]): Promise<FoundTable[]> {
     const existing: FoundTable[] = [];
+    // The guard must not wait long for one table while it holds others.
+    await guard.query("SET SESSION lock_wait_timeout=1");
     await guard.query("START TRANSACTION");
     for (const table of found.filter((each) => this.#options.choice.has(idOf(each))))
       try {
@@ -216,7 +224,8 @@ export class Snapshot {
       choice.hasNamespace(name) &&
       (wantsAllDefinitions ? !withTables.has(name) : charset !== facts.variables.get("character_set_server"));
     const others = await databaseDefinitions(reader, isLacking, store);
-    await store.record([...changes, ...others], offset, nowMs());
+    const drops = this.#options.followsGap === true ? await store.dropsOfAll() : [];
+    await store.record([...drops, ...changes, ...others], offset, nowMs());
     return changes;
   }
 
@@ -274,6 +283,7 @@ export class Snapshot {
       const definition = store.catalog.table(table);
       if (definition === null) continue;
       const name = `${table.database}.${table.name}`;
+      await releaseTables(run);
       // An ALTER TABLE that copies no rows, and a RENAME TABLE, give no error when the table is read.
       if (!(await isUnchanged(reader, definition, facts)))
         throw new RetriableError(`${again} ${name} was altered meanwhile`);
@@ -290,8 +300,16 @@ export class Snapshot {
       }
       logger.info({ table: name, rows: count }, "the snapshot has read a table");
     }
+    run.held.tables = [];
+    this.#options.sessions.end(reader);
     await rows.end();
   }
+}
+
+/** Lets migrations alter the tables that were read. The transaction keeps its view of the others. */
+async function releaseTables({ held, reader }: SnapshotRun): Promise<void> {
+  held.tables = [];
+  await reader.query("ROLLBACK TO SAVEPOINT unlocked");
 }
 
 /** Makes records of a snapshot's rows. Each row waits for the next one, because the record of the last row has to say that it is the last. */

@@ -45,7 +45,10 @@ export class TableWatch {
   readonly #rules: ColumnRules;
   readonly #keys: KeyChoice;
   readonly #connector: string;
-  readonly #facts: { readonly choice: string; readonly rowSettings: string };
+  /** `cascading` has the names of the tables that a foreign key may change, as JSON. */
+  #facts: { readonly choice: string; readonly rowSettings: string; readonly cascading: string };
+  /** Why the binlog before the next snapshot is lost. Null if it is not. */
+  #gapReason: string | null = null;
   /** The captured tables at the place that the connector has reached in the binlog, by their names. */
   readonly #definitions = new Map<string, TableDefinition>();
   /**
@@ -60,7 +63,8 @@ export class TableWatch {
     this.#choice = choice;
     this.#rules = new ColumnRules(config);
     this.#keys = new KeyChoice(config["message.key.columns"]);
-    this.#facts = { choice: choiceText(config, ["table", "database"]), rowSettings: resyncs.rowSettings };
+    const cascading = String(resyncs.known()?.facts.cascading ?? "[]");
+    this.#facts = { cascading, choice: choiceText(config, ["table", "database"]), rowSettings: resyncs.rowSettings };
   }
 
   /** Whether the settings that choose the tables have changed since the stored offset. */
@@ -92,7 +96,40 @@ export class TableWatch {
       tables.set(tableText(id), { id, shape: captured });
       this.#reportedEarly.delete(tableText(id));
     }
-    await this.#resyncs.report({ known: { tables, facts: this.#facts }, losses: await this.#settingLosses(), joined });
+    const losses = await this.#settingLosses();
+    if (isSnapshot) {
+      // No statement will be read that drops the tables which the snapshot has not found.
+      for (const name of this.#reportedEarly) {
+        const { id } = tables.get(name)!;
+        tables.set(name, { id, shape: null });
+        losses.push(tableGone(id, "no longer exists"));
+      }
+      this.#reportedEarly.clear();
+    }
+    // The lost binlog may have created tables, which `onLogLost` could not know.
+    for (const id of present)
+      if (this.#gapReason !== null && !before?.tables.get(tableText(id))?.shape)
+        losses.push(logLost(id, this.#gapReason));
+    this.#gapReason = null;
+    await this.#resyncs.report({ known: { tables, facts: this.#facts }, losses, joined });
+  }
+
+  /**
+   * Takes the names of the tables that a foreign key may change now, and of some that it could for a while. When such a
+   * key is gone, its warning ends, but the topic still lacks what it has done.
+   */
+  async onCascades(present: readonly string[], passing: readonly string[]): Promise<void> {
+    const former = new Set([...(JSON.parse(this.#facts.cascading) as string[]), ...passing]);
+    this.#facts = { ...this.#facts, cascading: JSON.stringify(present) };
+    const known = this.#resyncs.known();
+    if (known === null) return;
+    const losses = capturedIn(known)
+      .filter((id) => former.has(tableText(id)) && !present.includes(tableText(id)))
+      .map((id) => {
+        const text = `${tableText(id)} had a foreign key with CASCADE or SET NULL, and the binlog does not have the rows that it changed.`;
+        return staleRows(id, "foreign key", text, "doubtful");
+      });
+    await this.#resyncs.report({ known: { tables: known.tables, facts: this.#facts }, losses });
   }
 
   /** What the records of the tables that were captured before lack, because the settings have changed. */
@@ -109,6 +146,7 @@ export class TableWatch {
 
   /** Reports that changes of all tables may be lost. */
   onLogLost(reason: string): Promise<void> {
+    this.#gapReason = reason;
     return this.#resyncs.report({ losses: capturedIn(this.#resyncs.known()).map((id) => logLost(id, reason)) });
   }
 

@@ -5,6 +5,7 @@ import mysql from "mysql2/promise";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { type DatabaseServer, databasePassword, startMariadb, startMysql } from "../connect/databases.ts";
 import { eventually, FollowedCopy } from "./followed-copy.ts";
+import { testApplications, testForks } from "./mysql-operations.ts";
 import { auto, equal, type Migration, type Shop, tableT, testResyncs } from "./resync-cases.ts";
 
 const serverOptions = ["--log-bin=bin", "--binlog-format=ROW", "--server-id=1", "--innodb-flush-log-at-trx-commit=0"];
@@ -87,6 +88,8 @@ export function testMysqlResyncs(isMariadb: boolean): void {
     expect([namesOf("chosen").sort(), namesOf("keyless")]).toEqual([["T", "t"], ["T"]]);
   });
   testBinlogs(open);
+  testApplications(open, isMariadb);
+  testForks(open, isMariadb, () => server);
 }
 
 function testValues(open: () => Promise<Shop>): void {

@@ -1,0 +1,76 @@
+// The lock at the beginning of a snapshot never keeps writers waiting for long.
+import { expect, test } from "vitest";
+import { ServerError } from "../protocol/errors.ts";
+import { type WritePause, withWritesPaused } from "./write-pause.ts";
+
+/** What the server does with each request for a lock: it lets it wait, or fails it with a number. Then it grants them. */
+type Answer = "waits" | number;
+
+/** Returns the first word of each statement that locks or kills, the long waits in between, and the outcome. */
+async function steps(
+  answers: Answer[],
+  options: Partial<WritePause> = {},
+  usedAt = (_: number): string[] => [],
+  begin = async () => "begun",
+) {
+  const seen: (string | number)[] = [];
+  let sampleCount = 0;
+  let interrupt = (_: Error): void => {};
+  const query = async (sql: string): Promise<string[][]> => {
+    if (sql.startsWith("SHOW")) return usedAt(sampleCount++).map((name) => ["shop", name]);
+    if (/^(SET|SELECT)/.test(sql)) return [["7"]];
+    seen.push(sql.split(" ")[0]!);
+    const answer = answers.shift();
+    if (typeof answer === "number") throw new ServerError(answer, "", "refused");
+    if (answer === undefined) return [];
+    return new Promise((_, reject) => {
+      interrupt = reject;
+    });
+  };
+  const kill = async (sql: string) => {
+    seen.push(sql);
+    interrupt(new ServerError(1317, "", "interrupted"));
+    return [];
+  };
+  const after = (waitMs: number, call: () => void) => {
+    const timer = setImmediate(() => {
+      if (waitMs > 10) seen.push(waitMs);
+      call();
+    });
+    return { cancel: () => clearImmediate(timer) };
+  };
+  const tables = [{ database: "shop", name: "a" }];
+  const pause = {
+    timers: { after },
+    locker: { query },
+    other: { query: kill },
+    tables,
+    prefersTables: false,
+    lockTimeoutMs: 4500,
+    ...options,
+  };
+  seen.push(await withWritesPaused(pause, begin).catch((error: Error) => error.message));
+  return seen.join(" ");
+}
+
+test("a request that waits is ended after half a second, and the other kind of lock is tried after a pause", async () => {
+  expect(await steps(["waits", 1213])).toBe("FLUSH 500 KILL QUERY 7 1000 LOCK 1000 FLUSH begun");
+  expect(await steps([1205, 1205, 1205])).toMatch(/^FLUSH 1000 LOCK 1000 FLUSH 1000 the .*timeout.ms=4500/);
+});
+
+test("a lock that the user may not take, as the server's on RDS, is not tried again", async () => {
+  expect(await steps([1045, 1205])).toBe("FLUSH LOCK 1000 LOCK begun");
+  expect(await steps([1044], { prefersTables: true, lockTimeoutMs: 0 })).toBe("LOCK FLUSH begun");
+  expect(await steps([1227, 1044])).toBe("FLUSH LOCK refused (error 1044)");
+  expect(await steps([1064])).toBe("FLUSH refused (error 1064)");
+  expect(await steps([], { prefersTables: true, tables: [] })).toBe("begun");
+});
+
+test("tables are not flushed during a long query, but between short ones", async () => {
+  expect(await steps([], {}, () => ["report"])).toBe("1000 LOCK begun");
+  expect(await steps([], {}, (sample) => [sample < 3 ? "a" : "b"])).toBe("FLUSH begun");
+});
+
+test("the lock is held for a second at most", async () => {
+  expect(await steps([], {}, undefined, () => new Promise(() => {}))).toMatch(/^FLUSH 1000 the snapshot begins again/);
+});
