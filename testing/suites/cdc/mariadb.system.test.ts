@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import mysql from "mysql2/promise";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { differences, goldenRecords, type ShownRecord, shownRecords } from "../../commands/compat/cdc/shown-records.ts";
 import { runWorkload } from "../../commands/compat/cdc/workload.ts";
 import { databasePassword, startMariadb } from "../../commands/compat/connect/databases.ts";
@@ -61,6 +61,7 @@ function withDigits(text: unknown, digits: number): unknown {
 
 test("the workload cdc-mariadb gives Debezium's records", { timeout: 600_000 }, async () => {
   const folder = mkdtempSync(join(tmpdir(), "blumfeld-cdc-"));
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
   await using broker = await startKilledBroker(folder);
   await using database = await startMariadb(options);
   const login = { host: "127.0.0.1", port: database.port, user: "blumfeld", password: databasePassword };
@@ -82,7 +83,6 @@ test("the workload cdc-mariadb gives Debezium's records", { timeout: 600_000 }, 
     },
   });
   await connection.end();
-  rmSync(folder, { recursive: true, force: true });
   const golden = goldenRecords(
     goldenLines("connect/cdc-mariadb.records.jsonl"),
     goldenLines("connect/cdc-mariadb.schemas.jsonl"),
