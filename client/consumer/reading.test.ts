@@ -33,6 +33,14 @@ async function collect(consumer: Consumer, options: ReadOptions, each = (): void
 
 const withCode = (code: string) => expect.objectContaining({ code });
 
+test("a poll ends after 32 MiB", async () => {
+  const key = Buffer.alloc(2 ** 24 - "v0".length);
+  fixture.fill(1, [key, key, null]);
+  const consumer = reader();
+  consumer.assign([orders1]);
+  expect([await fixture.poll(consumer), await fixture.poll(consumer)]).toEqual([[0, 1], [2]]);
+});
+
 describe.each([undefined, "g"])("assign with the group id %s", (groupId) => {
   test("keeps the position of a partition that stays, and forgets that of one that goes", async () => {
     fixture.fill(1, 2);

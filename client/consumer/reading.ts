@@ -1,4 +1,5 @@
 // Hands out messages: to `poll`, to loops and to `run`. Before that it does what the group needs, such as joining.
+import { mebibyte } from "@blumfeld/core/base";
 import { clientError } from "../base/errors.ts";
 import type { ClusterClient } from "../connection/cluster-client.ts";
 import type { GroupSession } from "./group/group-session.ts";
@@ -9,6 +10,9 @@ import { isCalledByStream, Loop, OpenLoops, StreamLoop, streamHoldMs } from "./o
 import { type PartitionOffset, type PartitionSet, type Take, takeMessage } from "./partition-set.ts";
 import { createReader, type Reader } from "./reader.ts";
 import { TurnWatch } from "./turn-watch.ts";
+
+/** A poll ends after this much, because a small fetch of compressed records can unpack to gigabytes. */
+const pollBytesMax = 32 * mebibyte;
 
 /** The options of a loop over messages or batches. They decide when the loop ends. */
 export interface ReadOptions {
@@ -94,7 +98,8 @@ export class Reading {
    */
   #takeSome(take: Take<Message>): Message[] {
     const messages: Message[] = [];
-    while (messages.length < this.#context.pollRecordsMax) {
+    let bytes = 0;
+    while (messages.length < this.#context.pollRecordsMax && bytes < pollBytesMax) {
       if (messages.length > 0 && this.#partitions.hasError) break;
       let message: Message | null;
       try {
@@ -106,6 +111,7 @@ export class Reading {
       }
       if (message === null) break;
       messages.push(message);
+      bytes += message.keyLength + message.valueLength;
     }
     return messages;
   }
