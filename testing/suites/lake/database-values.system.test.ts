@@ -33,13 +33,15 @@ const properties = { "blumfeld.catalog.url": catalog.url, "offset.flush.interval
 const worker = await startConnect({ ...common, plugins: connectors, properties });
 const readers = await startReaders(catalog.url);
 afterAll(async () => {
-  process.exitCode = undefined;
   for (const part of [readers, worker, catalog, broker]) await part[Symbol.asyncDispose]();
   rmSync(folder, { recursive: true });
 });
 
 const environment = { BLUM_BOOTSTRAP: broker.bootstrap, BLUM_CONNECT: worker.url, BLUM_CATALOG: catalog.url };
-const blum = (...args: string[]) => runBlumWith({ environment }, ...args);
+const blum = (...args: string[]) =>
+  runBlumWith({ environment }, ...args).finally(() => {
+    process.exitCode = undefined;
+  });
 const outputOf = async (...args: string[]) => Object.values(await blum(...args)).join(" ");
 const md5 = (bytes: Buffer): string => createHash("md5").update(bytes).digest("hex");
 const secret = encodeURIComponent(password);
@@ -113,7 +115,7 @@ test.each([
     "--max-allowed-packet=64M",
   ]);
   const login = { host: "127.0.0.1", port: database.port, user: "blumfeld", password, database: "test" };
-  const client = await mysql.createConnection(login);
+  const client = await mysql.createConnection({ ...login, allowPublicKeyRetrieval: true });
   await using _ = { [Symbol.asyncDispose]: () => client.end() };
   const [before, after] = [randomBytes(16 * mebibyte), randomBytes(16 * mebibyte)];
   await client.query("CREATE TABLE odd (id int PRIMARY KEY, wide decimal(65, 30), clock time, body longblob)");
