@@ -17,6 +17,7 @@ import {
   changesSinkOf,
   databaseConnectors,
   databaseOf,
+  type DatabasePlan,
   type PlannedConnector,
   slotOf,
   type TableWay,
@@ -80,21 +81,31 @@ async function addDatabase(io: CliIo, address: string, flags: AddDatabaseFlags):
   const name = flags.name ?? database.toLowerCase().replaceAll(/[^a-z\d]/g, "_");
   if (!/^[a-z\d_]{1,50}$/.test(name))
     throw usage(`the name ${name} cannot be used`, "give --name up to 50 lower-case letters, digits and underscores");
-  const findings = await checked(io, url, check, flags.tables);
-  const connectors = databaseConnectors({
+  const plan: DatabasePlan = {
     url,
     name,
     tables: flags.tables,
-    keyless: findings.flatMap(({ keyless = [] }) => keyless),
+    keyless: [],
     bootstrap: [(await clientOptionsOf(io, flags)).bootstrapServers].flat().join(","),
     sinkOptions: (connector) => sinkOptions(connector, flags),
     sourceOptions: parsePairs("--set-source", flags.setSource ?? []),
+  };
+  const findings = await checked(io, check, plan);
+  const connectors = databaseConnectors({
+    ...plan,
+    keyless: findings.flatMap(({ keyless = [] }) => keyless),
+    sourceOptions: Object.assign({}, ...findings.map(({ sourceOptions }) => sourceOptions), plan.sourceOptions),
   });
   const ways = waysOf(
     name,
     findings.flatMap(({ chosen = [] }) => chosen),
     connectors,
   );
+  if (flags.tables !== undefined && ways.length === 0)
+    throw new CliFailure(
+      plainText(`--tables ${flags.tables} matches no table of ${database}, so nothing was created`),
+      plainText(`each pattern has to match a whole name, such as ${url.protocol.startsWith("postgres") ? "public" : database}.orders`),
+    );
   refuseClashes(ways, flags.tables !== undefined);
   if (flags.dryRun === true) {
     const shown = connectors.map((each) => ({ ...each, config: withoutSecrets(each.config) }));
@@ -106,7 +117,7 @@ async function addDatabase(io: CliIo, address: string, flags: AddDatabaseFlags):
   const lines = [
     `the namespace ${name} gets the tables of ${plainText(database)}, also new ones, every ${flags.interval} s, from the connectors ${[source, ...sinks].join(", ")}`,
     ...(sinks.length > 1 ? ["a table without a key becomes TABLE_changes, with a row for each change"] : []),
-    ...(slot === null ? [] : [`the database keeps its log for the slot ${slot}; drop it when you delete ${source}`]),
+    ...(slot === null ? [] : [`the database keeps its log for the slot ${slot}; blum lake remove ${name} drops it`]),
     "next: blum lake status, and blum lake attach duckdb",
   ];
   report(
@@ -118,10 +129,12 @@ async function addDatabase(io: CliIo, address: string, flags: AddDatabaseFlags):
 }
 
 /** Shows what is not in order, and throws if the source could not run. */
-async function checked(io: CliIo, url: URL, check: DatabaseCheck, tables: string | undefined) {
+async function checked(io: CliIo, check: DatabaseCheck, plan: DatabasePlan) {
+  const { tables, url } = plan;
   const findings: readonly DatabaseFinding[] = await check(url, {
     ...(tables !== undefined && { tables }),
     publishes: true,
+    source: databaseConnectors(plan)[0]!.config,
   }).catch((error: Error) => {
     throw new CliFailure(
       `the database at ${url.host} cannot be checked: ${plainText(error.message)}`,

@@ -13,6 +13,7 @@ import { withFormerOfTopic } from "./former-options.ts";
 import { catalogOf, catalogUrl, type LakeFlags } from "./lake-flags.ts";
 import { converterOptions, type Format, sampleTopic } from "./record-format.ts";
 import { sourceOf, truncateAdvice } from "./source-of.ts";
+import { sinkNameOf, tableNameOf } from "./topic-routes.ts";
 
 export interface AddFlags extends LakeFlags {
   readonly registry?: string;
@@ -107,9 +108,8 @@ export function sinkOptions(name: string, flags: AddFlags): Record<string, strin
 }
 
 export async function addTable(io: CliIo, topic: string, flags: AddFlags): Promise<void> {
-  const given = flags.table ?? topic.replace(/\W/g, "_");
-  const table = given.includes(".") ? given : `lake.${given}`;
-  const name = `lake-${table.replace(/^lake\./, "").replace(/[^\w.-]/g, "_")}`;
+  const table = tableNameOf(topic, flags.table);
+  const name = sinkNameOf(table);
   const common = sinkOptions(name, flags);
   const { isChange, options } = await readingOptions(io, topic, flags);
   const own = parsePairs("--set", flags.set ?? []);

@@ -8,6 +8,8 @@ import { type AddDatabaseFlags, addToLake, withDatabase } from "./add-database.t
 import { type AttachFlags, attach, type Reader, readers } from "./attach.ts";
 import { type LakeFlags, withCatalog, withCatalogFailures } from "./lake-flags.ts";
 import { formats } from "./record-format.ts";
+import { withYes } from "@blumfeld/terminal/connection/flags";
+import { type RemoveFlags, removeFromLake } from "./remove.ts";
 import { showStatus } from "./status.ts";
 
 const examples = `
@@ -19,6 +21,7 @@ Examples:
   blum lake add --database postgres://shop@127.0.0.1/shop
   blum lake status
   blum lake attach duckdb > lake.sql && duckdb -init lake.sql
+  blum lake remove shop                     shows all that add has made; --yes removes it
   blum connector delete lake-orders         stops writing; the table stays`;
 
 export function createLakeCommand(io: CliIo): Command {
@@ -45,6 +48,11 @@ export function createLakeCommand(io: CliIo): Command {
   withWorker(
     add("status", "for each table: the age of its newest row, its rows and files, refused records, and notices"),
   ).action((flags: LakeFlags) => withCatalogFailures(showStatus(io, flags)));
+  withYes(withWorker(add("remove <name>", "take away all that add has made for a database, a topic or a table")))
+    .option("--keep-tables", "leave the lake's tables and their files")
+    .option("--database <url>", "connect to the database from here, as when its source connector is gone")
+    .addOption(new Option("--skip-database", "leave the slot and the publication").conflicts("database"))
+    .action((name: string, flags: RemoveFlags) => withCatalogFailures(removeFromLake(io, name, flags)));
   add("attach", "print the statements with which a reader finds the tables")
     .addArgument(new Argument("<reader>").choices(readers))
     .option("--with-password", "for duckdb: print the password or the token, instead of where to find it")

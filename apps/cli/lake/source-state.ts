@@ -1,11 +1,12 @@
 // The state of a connector that feeds the lake. A table is stale if its source stands still, however well its sink runs.
-import { type ShownStatus, waitReasonOf } from "@blumfeld/connect/client";
+import { type KeptLog, type ShownStatus, waitReasonOf } from "@blumfeld/connect/client";
 
 export interface SourceState {
   readonly connector: string;
   /** One of Connect's states, or WAITING for another system, or MISSING on this worker. */
   readonly state: string;
   readonly problem: string | null;
+  readonly keptLog?: KeptLog;
 }
 
 export function sourceStateOf(connector: string, status: ShownStatus | undefined): SourceState {

@@ -12,13 +12,14 @@ import { ForeignService } from "@blumfeld/terminal/connection/same-cluster";
 import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
 import { plainText } from "@blumfeld/terminal/plain-text";
 import { textTable } from "@blumfeld/terminal/text-table";
+import { keptLogOf, keptLogText } from "../connect/kept-log.ts";
 import { clientOf } from "../connect/worker-flags.ts";
 import { freshnessColumn, heldBackLines } from "../freshness/freshness-text.ts";
 import { surveyPipelines } from "../freshness/survey-pipelines.ts";
 import { catalogOf, type LakeFlags } from "./lake-flags.ts";
 import { recoveryProblem } from "./recovery-problem.ts";
 import { sourceNoticesOf, sourcesOf } from "./source-of.ts";
-import { sourceStateOf, stalledOf } from "./source-state.ts";
+import { type SourceState, sourceStateOf, stalledOf, stalledText } from "./source-state.ts";
 import { refusedCell, statusNotes } from "./status-notes.ts";
 import { tableFreshness } from "./table-freshness.ts";
 
@@ -35,6 +36,14 @@ async function sinksOf(io: CliIo, flags: LakeFlags) {
   const configs = Object.fromEntries(Object.entries(all).map(([name, { info }]) => [name, info?.config ?? {}]));
   const noticesOf = (connector: string) =>
     (all[connector]?.status?.notices ?? []).map((one) => ({ ...one, connector }));
+  const sinkConfigs = Object.values(configs).filter((config) => config["connector.class"]?.includes("IcebergSink"));
+  const describeSource = async (source: string): Promise<SourceState> => {
+    const hasSlot = /postgres/i.test(configs[source]?.["connector.class"] ?? "");
+    const keptLog = hasSlot ? await keptLogOf(await clientOf(io, flags), source) : null;
+    return { ...sourceStateOf(source, all[source]?.status), ...(keptLog && { keptLog }) };
+  };
+  const sourceNames = new Set(sinkConfigs.flatMap((config) => sourcesOf(config, configs)));
+  const sources = await Promise.all([...sourceNames].map(describeSource));
   return Object.entries(all).flatMap(([name, { info, status }]) => {
     if (!info?.config["connector.class"]?.includes("IcebergSink")) return [];
     const parts = status === undefined ? [] : [status.connector, ...status.tasks];
@@ -46,7 +55,7 @@ async function sinksOf(io: CliIo, flags: LakeFlags) {
       tables: [...named.filter(Boolean), ...sourceNotices.flatMap(({ copy }) => copy ?? [])],
       notices: noticesOf(name),
       sourceNotices,
-      sources: sourcesOf(info.config, configs).map((source) => sourceStateOf(source, all[source]?.status)),
+      sources: sources.filter(({ connector }) => sourcesOf(info.config, configs).includes(connector)),
       deadLetters: info.config["errors.deadletterqueue.topic.name"] || null,
       state: (parts.find(({ state }) => state !== "RUNNING") ?? parts[0])?.state ?? "UNASSIGNED",
       problem: parts.find(({ trace }) => trace)?.trace?.split("\n")[0] ?? null,
@@ -117,7 +126,12 @@ export async function showStatus(io: CliIo, flags: LakeFlags): Promise<void> {
     const stalled = stalledOf(sources).map((source) => `, source ${source.state}`);
     return `${state ?? "-"}${stalled.join("")}${notices.length > 0 ? ", with notices" : ""}`;
   };
-  const notes = statusNotes(rows);
+  const sources = [...new Set(sinks.flatMap((sink) => sink.sources))];
+  // A source that fails before its first record has no table that could show it.
+  const unshown = stalledOf(sources).filter((source) => !rows.some((row) => row.sources.includes(source)));
+  const keptLogs = sources.flatMap(({ connector, keptLog }) => (keptLog ? keptLogText(connector, keptLog) : []));
+  const notes = [...statusNotes(rows), ...unshown.map(stalledText), ...keptLogs];
+  const notesText = notes.map((note) => `${plainText(note)}\n`).join("");
   const hasStateFault = ({ notices, sources, state }: (typeof rows)[number]): boolean =>
     notices.length > 0 || stalledOf(sources).length > 0 || state === "FAILED";
   // The notes already explain what the states of the connectors show.
@@ -127,7 +141,7 @@ export async function showStatus(io: CliIo, flags: LakeFlags): Promise<void> {
   );
   report(io, flags, rows, () =>
     rows.length === 0
-      ? "no tables yet; blum lake add TOPIC makes one\n"
+      ? `no tables yet; blum lake add TOPIC makes one\n${notesText}`
       : textTable(
           [
             { title: "TABLE", cell: (row) => row.table },
@@ -147,9 +161,9 @@ export async function showStatus(io: CliIo, flags: LakeFlags): Promise<void> {
           ],
           rows,
         ) +
-        notes.map((note) => `${plainText(note)}\n`).join("") +
+        notesText +
         heldBack,
   );
   const hasProblem = rows.some(({ freshness }) => freshness !== null && levelOfState(freshness.state) === "problem");
-  if (hasProblem || rows.some(hasStateFault)) process.exitCode = exitCode.failed;
+  if (hasProblem || unshown.length > 0 || rows.some(hasStateFault)) process.exitCode = exitCode.failed;
 }

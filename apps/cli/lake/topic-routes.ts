@@ -29,3 +29,10 @@ export function routedTable(sink: Config, topic: string): string | null {
   }
   return name.toLowerCase();
 }
+
+/** The table of `blum lake add TOPIC`. `given`: its `--table`. */
+export const tableNameOf = (topic: string, given = topic.replace(/\W/g, "_")): string =>
+  given.includes(".") ? given : `lake.${given}`;
+
+/** The connector with which `blum lake add TOPIC` writes a table. */
+export const sinkNameOf = (table: string): string => `lake-${table.replace(/^lake\./, "").replace(/[^\w.-]/g, "_")}`;

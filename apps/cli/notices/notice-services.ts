@@ -1,5 +1,7 @@
 // The services that have notices, behind one interface: Connect workers, SQL gateways and ksqlDB servers.
 
+import type { Finding } from "@blumfeld/core/base/findings";
+import { keptLogFinding, keptLogOf } from "../connect/kept-log.ts";
 import { ConnectClient } from "@blumfeld/connect/client";
 import type { HttpFetch } from "@blumfeld/host/http";
 import { KsqlClient } from "@blumfeld/ksql/client";
@@ -31,6 +33,8 @@ export interface Holder {
   readonly notices: readonly ShownNotice[];
   /** Whether it has stopped for an error. */
   readonly hasFailed: boolean;
+  /** For a source connector: asks how much log its database keeps for it. */
+  checkKeptLog?(): Promise<Finding[]>;
   /** Null dismisses all stored notices. Resolves with their subjects. */
   dismiss(subject: string | null): Promise<readonly string[]>;
 }
@@ -135,13 +139,18 @@ async function holdersOf(io: CliIo, flags: NoticeFlags, { kind, origin, url }: N
   }
   // Whoever may create a group can name any address there, so such an address does not get the worker's login.
   const worker = new ConnectClient({ url, fetch, ...(origin !== "found" && workerLogin(io, flags)) });
-  return (await worker.connectors()).map(({ connector, name, notices = [], tasks }) => {
+  return (await worker.connectors()).map(({ connector, name, notices = [], tasks, type }) => {
     const hasFailed = [connector, ...tasks].some(({ state }) => state === "FAILED");
     return {
       kind,
       name,
       notices,
       hasFailed,
+      async checkKeptLog() {
+        const kept = type === "source" ? await keptLogOf(worker, name) : null;
+        const isRead = tasks.some(({ state }) => state === "RUNNING");
+        return kept === null ? [] : [keptLogFinding(name, kept, isRead)];
+      },
       dismiss: (subject) => worker.dismissNotices(name, subject),
     };
   });

@@ -18,7 +18,7 @@ export async function findCopies(worker: Worker, name: string, table: string | u
   if (Object.hasOwn(listed, name)) {
     const all = await copiesOf(worker, name);
     if (table !== undefined) return copiesNamed([all], table, `${name} keeps no copy of ${table} that can be compared`);
-    if (all.copies.length + all.refused.length > 0) return all;
+    if (all.copies.length + all.refused.length > 0 || all.emptied !== undefined) return all;
     throw failure(`${name} reads no topic yet`, "wait until its source has written one");
   }
   if (table !== undefined) throw failure(`there is no connector ${name}`, "blum connector list shows them");
@@ -64,6 +64,8 @@ function copiesNamed(lists: readonly CopyList[], name: string, problem: string):
   const all = lists.flatMap(({ copies }) => copies);
   const copies = all.filter(({ copy, table }) => copy === name || table === name);
   if (copies.length > 0) return { copies, refused: [] };
+  const emptied = lists.flatMap((list) => list.emptied ?? []).filter(({ copy, table }) => [copy, table].includes(name));
+  if (emptied.length > 0) return { copies, emptied, refused: [] };
   // A sink of many tables has reasons for topics that have nothing to do with this name.
   const lastPart = (text: string): string => text.toLowerCase().split(".").at(-1)!;
   const isOfOtherTable = (topic: string): boolean => topic.includes(".") && !lastPart(name).startsWith(lastPart(topic));

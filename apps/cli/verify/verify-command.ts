@@ -30,6 +30,21 @@ interface VerifyFlags extends WorkerFlags {
   readonly json?: boolean;
 }
 
+const emptiedResult = {
+  verdict: "equal",
+  isGone: true,
+  sourceRows: 0,
+  copyRows: 0,
+  differenceCount: 0,
+  differences: [],
+  unsettled: null,
+  rangesLeft: 0,
+  columns: [],
+  skipped: [],
+  ignored: [],
+  repair: null,
+} as const;
+
 const pollMsMin = 10;
 const pollMsMax = 100;
 
@@ -55,7 +70,7 @@ async function verify(io: CliIo, name: string, table: string | undefined, flags:
   if (!/^\d+(\.\d+)?$/.test(flags.wait))
     throw new CliFailure(`--wait is ${flags.wait}`, "give a number of seconds", exitCode.usage);
   const worker = await clientOf(io, flags);
-  const { copies, refused }: CopyList = await findCopies(worker, name, table);
+  const { copies, emptied = [], refused }: CopyList = await findCopies(worker, name, table);
   if (flags.ignore !== undefined && copies.length > 1)
     throw new CliFailure(`${name} has ${copies.length} tables`, "name one of them for --ignore", exitCode.usage);
   const outcomes: Outcome[] = [];
@@ -73,6 +88,7 @@ async function verify(io: CliIo, name: string, table: string | undefined, flags:
   } finally {
     removeHandler();
   }
+  for (const facts of emptied) add({ ...facts, ...emptiedResult });
   for (const { reason, topic } of refused) add({ verdict: "failed", topic, error: reason });
   report(io, flags, outcomes, () => "");
   if (outcomes.some(({ verdict }) => verdict !== "equal")) process.exitCode = exitCode.failed;

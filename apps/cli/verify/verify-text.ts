@@ -6,7 +6,7 @@ import { textTable } from "@blumfeld/terminal/text-table";
 import { type ShowProgress, showRows } from "../base/progress-bar.ts";
 
 export type Outcome =
-  | (CopyFacts & VerificationResult)
+  | (CopyFacts & VerificationResult & { readonly isGone?: true })
   | (Partial<CopyFacts> & { readonly verdict: "failed"; readonly topic: string; readonly error: string });
 
 const valueCharactersMax = 48;
@@ -71,6 +71,7 @@ const linesOf = (lines: readonly string[]): string => lines.map((line) => `${pla
 export function outcomeText(outcome: Outcome): string {
   if (outcome.verdict === "failed")
     return linesOf([`${outcome.copy ?? `the topic ${outcome.topic}`} was not compared: ${outcome.error}`]);
+  if (outcome.isGone) return linesOf([`${outcome.copy} is empty, and the source no longer has ${outcome.table}`]);
   const { columns, copy, differenceCount, differences, ignored, rangesLeft, repair, skipped, table, unsettled } =
     outcome;
   const size = `${countOf(outcome.sourceRows, "row")}, ${countOf(columns.length, "column")}`;

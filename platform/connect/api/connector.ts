@@ -8,6 +8,7 @@ import { knownByMark } from "@blumfeld/core/base";
 import type { LogIdentity } from "@blumfeld/core/model";
 import type { HomeCatalog, NoticeBoard } from "@blumfeld/service";
 import type { InputMarks } from "@blumfeld/service/notices";
+import type { SourceTraces, TraceAction } from "./traces.ts";
 import type { CapturedTables, SinkCopies } from "./comparison.ts";
 import type { TopicPartition } from "./partition.ts";
 import type { Place } from "./place.ts";
@@ -85,6 +86,8 @@ export interface SourceConnector<S extends PluginSettings = PluginSettings> exte
   checkOffsets?(offsets: readonly SourceOffset[], config: Config): Promise<void> | void;
   /** For a source of change records: lets `blum verify` read its tables. */
   capturedTables?(context: Pick<ConnectorContext<S>, "settings" | "config">): Promise<CapturedTables>;
+  /** Lists or removes what the connector has made in its database. It is stopped before a removal. */
+  traces?(config: Config, action: TraceAction): Promise<SourceTraces>;
 }
 
 export interface SinkConnector<S extends PluginSettings = PluginSettings> extends ConnectorBase<S> {

@@ -39,3 +39,4 @@ export * from "./place.ts";
 export * from "./record.ts";
 export * from "./resync.ts";
 export * from "./settings.ts";
+export type * from "./traces.ts";

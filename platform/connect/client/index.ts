@@ -1,4 +1,5 @@
 // Calls a Connect worker's REST API, and reads connectors from files.
+export type { KeptLog, SourceTraces } from "../api/traces.ts";
 export { decodeWorkerState } from "../group/worker-protocol.ts";
 export type * from "../verify/verification.ts";
 export { ConnectCallError, ConnectClient, type ConnectConnection, pathOf, type ShownStatus } from "./connect-client.ts";

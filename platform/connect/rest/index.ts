@@ -7,6 +7,7 @@ import { declareFreshness } from "./freshness.ts";
 import { declareReading } from "./reading.ts";
 import { declareResyncs } from "./resyncs.ts";
 import { declarer, type RestParts } from "./route.ts";
+import { declareTraces } from "./traces.ts";
 import { declareVerifications } from "./verifications.ts";
 
 export { metricsFor } from "./about.ts";
@@ -26,6 +27,7 @@ export function declareRoutes(http: ServiceContext["http"], parts: RestParts): v
   declareChanging(declare, parts);
   declareResyncs(declare, parts);
   declareVerifications(declare, parts);
+  declareTraces(declare, parts);
   declareLoggers(declare, parts);
   declareInternal(declare, parts);
 }

@@ -1,9 +1,9 @@
 // Finds the tables of which a sink keeps copies, by way of the sink's topics and the sources that write them.
 import { Admin, type ClientOptions } from "@blumfeld/client";
-import { errorMessage, type Logger } from "@blumfeld/core/base";
+import { errorMessage, type Logger, shellWord } from "@blumfeld/core/base";
 import { javaRegExp } from "@blumfeld/core/java";
 import { HttpError } from "@blumfeld/service";
-import type { CapturedTable, SinkCopies } from "../api/comparison.ts";
+import type { CapturedTable, SinkCopies, TableCopy } from "../api/comparison.ts";
 import type { Config } from "../api/connector.ts";
 import type { ConnectorEntry } from "../herder/cluster-config.ts";
 import type { PluginTable } from "../plugins/index.ts";
@@ -14,6 +14,8 @@ import { sinkAccess } from "../runtime/sink/sink-worker.ts";
 import { sinkConnectorSettings } from "../settings/connector-settings.ts";
 import { routerOf } from "./routing.ts";
 import type { CopyFacts, CopyList } from "./verification.ts";
+
+const noSource = "no source of change records that you may see on these workers has a table for it";
 
 export interface CopiesParts {
   readonly plugins: PluginTable;
@@ -44,6 +46,9 @@ export class Copies {
   readonly found: FoundCopy[] = [];
   /** Why topics of the sink cannot be compared, by their names. */
   readonly #refused = new Map<string, string>();
+  /** For the topics whose tables the source no longer has: finds their copies, or throws why there are none. */
+  readonly #orphans = new Map<string, () => CopyFacts[]>();
+  readonly #emptied: CopyFacts[] = [];
   readonly #parts: CopiesParts;
   readonly #actings: Acting[] = [];
   readonly #closers: (() => Promise<void>)[] = [];
@@ -70,7 +75,27 @@ export class Copies {
 
   get list(): CopyList {
     const refused = [...this.#refused].map(([topic, reason]) => ({ topic, reason }));
-    return { copies: this.found.map(({ facts }) => facts), refused };
+    return { copies: this.found.map(({ facts }) => facts), refused, ...(this.#emptied.length > 0 && { emptied: this.#emptied }) };
+  }
+
+  /** Looks into the copies of tables that were dropped or renamed. Such a copy is right if it has no rows. */
+  async findEmptied(): Promise<void> {
+    for (const [topic, copiesOf] of this.#orphans) {
+      if (this.#refused.get(topic) !== noSource) continue;
+      try {
+        // A copy that another table has taken over is compared with that.
+        const copies = copiesOf().filter(({ copy }) => !this.found.some(({ facts }) => facts.copy === copy));
+        for (const { copy, source, table } of copies)
+          if (await hasRows(await this.sink.open(copy)))
+            throw new Error(
+              `${copy} has rows, and ${source} captures no table ${table}. If that is gone, run blum resync ${shellWord(source)} ${shellWord(table)}`,
+            );
+        this.#emptied.push(...copies);
+        this.#refused.delete(topic);
+      } catch (error) {
+        this.#refused.set(topic, this.messageOf(error));
+      }
+    }
   }
 
   /** The error's message without the connectors' secrets. */
@@ -140,7 +165,7 @@ export class Copies {
     this.onClose(() => this.admin.close());
     const topics = await this.#topicsOf(config);
     for (const topic of topics)
-      this.#refused.set(topic, "no source of change records that you may see on these workers has a table for it");
+      this.#refused.set(topic, noSource);
     for (const { entry, topics: written } of sources) {
       const prefix = entry.config["topic.prefix"]?.trim();
       const own = topics.filter((topic) => written.includes(topic) || (prefix && topic.startsWith(`${prefix}.`)));
@@ -179,6 +204,13 @@ export class Copies {
     if (refusal !== null) throw new Error(refusal);
     const captured = await plugin.capturedTables({ config, settings: readSettings(plugin.settings, config) });
     this.onClose(() => captured.close());
+    const prefix = `${config["topic.prefix"]?.trim()}.`;
+    for (const topic of topics.filter((each) => each.startsWith(prefix))) {
+      const table = topic.slice(prefix.length);
+      const origin = originOf(table, captured.tables[0]?.origin);
+      const copiesOf = () => this.sink.namesOf(sinkRouter.route({ ...sourceRouter.route({ topic, value: { source: origin }, isUnwrapped: false }), topic }));
+      if (origin !== null) this.#orphans.set(topic, () => copiesOf().map((copy) => ({ source, table, topic, sink, copy })));
+    }
     for (const table of captured.tables) {
       const record = sourceRouter.route({ topic: table.topic, value: { source: table.origin }, isUnwrapped: false });
       const { topic } = record;
@@ -208,4 +240,25 @@ export class Copies {
       else this.#refused.set(topic, `${copy} also has the rows of ${other.facts.table}, so it cannot be compared`);
     }
   }
+}
+
+/** What the records of a table have said about it, after the example of another. Null if `name` is not a table's. */
+function originOf(name: string, example: CapturedTable["origin"] = {}): CapturedTable["origin"] | null {
+  const [namespace, table] = name.split(/\.(.+)/);
+  if (namespace === undefined || table === undefined) return null;
+  const db = "schema" in example ? example.db! : namespace;
+  return { ...example, db, schema: namespace, table, collection: table };
+}
+
+/** Reads up to the first row, and closes the copy. */
+async function hasRows(copy: TableCopy): Promise<boolean> {
+  const found = new AbortController();
+  try {
+    await copy.read({ columns: [], onRow: () => found.abort(), signal: found.signal });
+  } catch (error) {
+    if (!found.signal.aborted) throw error;
+  } finally {
+    await copy.close();
+  }
+  return found.signal.aborted;
 }

@@ -11,6 +11,8 @@ export interface CopyFacts {
 
 export interface CopyList {
   readonly copies: readonly CopyFacts[];
+  /** The copies without rows whose tables the source no longer has. Missing if there are none. */
+  readonly emptied?: readonly CopyFacts[];
   /** The sink's topics that cannot be compared. */
   readonly refused: readonly { readonly topic: string; readonly reason: string }[];
 }

@@ -5,6 +5,8 @@ import { HttpError } from "@blumfeld/service";
 import type { ComparedColumn, SourceTable, TableCopy } from "../api/comparison.ts";
 import type { ConnectorEntry } from "../herder/cluster-config.ts";
 import { type CopyPipeline, startCatchUpCheck } from "./catch-up.ts";
+import type { SourceTraces, TraceAction } from "../api/traces.ts";
+import { sourceTraces } from "./source-traces.ts";
 import { Comparison } from "./compare.ts";
 import { Copies, type CopiesParts, type FoundCopy, type SourceEntry } from "./copies.ts";
 import type {
@@ -61,8 +63,13 @@ export class Verifier {
   /** Returns the copies of a sink that can be compared, and why its other topics cannot. */
   async list(sink: ConnectorEntry, sources: readonly SourceEntry[]): Promise<CopyList> {
     const copies = await Copies.open(sink, sources, this.#parts);
+    await copies.findEmptied();
     await copies.close();
     return copies.list;
+  }
+
+  traces(source: ConnectorEntry, action: TraceAction): Promise<SourceTraces> {
+    return sourceTraces(this.#parts, source, action);
   }
 
   /** Starts a comparison in the background. Rejects with an HttpError if too many run, or this one is impossible. */

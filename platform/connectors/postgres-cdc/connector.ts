@@ -32,6 +32,7 @@ const connectorWith = (isSlotTemporary: boolean) =>
       return startChangeTask({ ...context, reader, config, logger, from });
     },
     capturedTables: async ({ config }) => (await import("./captured-tables.ts")).capturedTables(config),
+    traces: async (config, action) => (await import("./source-traces.ts")).sourceTraces(config, action),
     exactlyOnceSupport: () => true,
     checkOffsets(offsets) {
       for (const { offset, partition } of offsets) {

@@ -91,6 +91,8 @@ class JdbcCopy implements TableCopy {
       if (dialect.name === "SQLite" || !/^(date|timestamp)$/.test(column.kind)) return name;
       return `CAST(${name} AS ${dialect.name === "MySQL" ? "CHAR" : "TEXT"})`;
     });
+    // A request without columns only counts the rows.
+    if (list.length === 0) list.push("1");
     const batches =
       dialect.name === "SQLite"
         ? sqlitePages(this.#session, { table: this.#table, quoted: this.#quoted, list, rules: dialect })

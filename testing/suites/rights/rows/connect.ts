@@ -140,6 +140,8 @@ export async function connectTable(world: World): Promise<Table> {
       // The connector of this test is a sink, which reads no tables.
       "GET /connectors/:connector/resyncs": { may: who.operators, yes: 400 },
       "POST /connectors/:connector/resyncs": { may: who.owners, yes: 400, body: { table: "public.pay" } },
+      "GET /connectors/:connector/traces": { may: who.owners },
+      "DELETE /connectors/:connector/traces": { may: who.owners, yes: 400 },
       // It keeps no copy of a table either.
       "GET /connectors/:connector/copies": { may: who.owners, yes: 400 },
       "POST /connectors/:connector/verifications": { may: who.owners, yes: 400, body: { table: "a.b", copy: "c.d" } },

@@ -1,0 +1,29 @@
+// Tells the worker what a connector has made in its database, and how much log its slot keeps.
+import type { Config, KeptLog, SourceTraces, TraceAction } from "@blumfeld/connect";
+import { mebibyte } from "@blumfeld/core/base";
+import { Database } from "./base/database.ts";
+import { publicationOf } from "./base/settings.ts";
+import { slotFacts } from "./reading/slot.ts";
+import { postgresTraces, removePostgresTraces } from "./traces.ts";
+
+export async function sourceTraces(given: Config, action: TraceAction): Promise<SourceTraces> {
+  // A publication that `blum lake add` has not named may be older than the connector, or have other readers.
+  const isOwn = publicationOf(given).startsWith("blum_lake_");
+  const config = isOwn ? given : { ...given, "publication.autocreate.mode": "disabled" };
+  if (action === "remove") return { traces: await removePostgresTraces(config), keptLog: null };
+  return { traces: await postgresTraces(config), keptLog: await keptLogOf(config) };
+}
+
+async function keptLogOf(config: Config): Promise<KeptLog | null> {
+  const slot = config["slot.name"] ?? "debezium";
+  const session = await new Database(config).connect();
+  try {
+    const facts = await slotFacts(session, slot);
+    const [bound] = await session.query(
+      "SELECT setting FROM pg_catalog.pg_settings WHERE name = 'max_slot_wal_keep_size' AND setting <> '-1'",
+    );
+    return facts && { slot, bytes: facts.keptBytes, bytesMax: bound ? Number(bound.setting) * mebibyte : null };
+  } finally {
+    await session.close();
+  }
+}
