@@ -1,5 +1,11 @@
 // The log that a database keeps for a source's replication slot, as `blum lake status` and `blum doctor` show it.
-import { ConnectCallError, type ConnectClient, type KeptLog, pathOf, type SourceTraces } from "@blumfeld/connect/client";
+import {
+  ConnectCallError,
+  type ConnectClient,
+  type KeptLog,
+  pathOf,
+  type SourceTraces,
+} from "@blumfeld/connect/client";
 import type { Finding } from "@blumfeld/core/base/findings";
 import { bytesText } from "@blumfeld/terminal/bytes-text";
 

@@ -106,6 +106,7 @@ export async function checkWork(io: CliIo, flags: NoticeFlags, admin: Admin): Pr
     freshness: pipelines.of(step),
   }));
   findings.push(...noticeFindings(surveyed), ...freshnessFindings(outputs, reportedAmong(surveyed.holders)));
+  findings.push(...(await Promise.all(surveyed.holders.map((holder) => holder.checkKeptLog?.() ?? []))).flat());
   return { findings, outputs };
 }
 

@@ -15,9 +15,9 @@ import { clientOf } from "../connect/worker-flags.ts";
 import { type AddFlags, addTable, sinkOptions } from "./add.ts";
 import {
   changesSinkOf,
+  type DatabasePlan,
   databaseConnectors,
   databaseOf,
-  type DatabasePlan,
   type PlannedConnector,
   slotOf,
   type TableWay,
@@ -104,7 +104,9 @@ async function addDatabase(io: CliIo, address: string, flags: AddDatabaseFlags):
   if (flags.tables !== undefined && ways.length === 0)
     throw new CliFailure(
       plainText(`--tables ${flags.tables} matches no table of ${database}, so nothing was created`),
-      plainText(`each pattern has to match a whole name, such as ${url.protocol.startsWith("postgres") ? "public" : database}.orders`),
+      plainText(
+        `each pattern has to match a whole name, such as ${url.protocol.startsWith("postgres") ? "public" : database}.orders`,
+      ),
     );
   refuseClashes(ways, flags.tables !== undefined);
   if (flags.dryRun === true) {

@@ -1,5 +1,6 @@
 // `blum lake`: topics as tables of Apache Iceberg.
 import { withConnection } from "@blumfeld/terminal/connection/connection";
+import { withYes } from "@blumfeld/terminal/connection/flags";
 import type { CliIo } from "@blumfeld/terminal/io";
 import { Argument, Command, Option } from "commander";
 import { withWorker } from "../connect/worker-flags.ts";
@@ -8,7 +9,6 @@ import { type AddDatabaseFlags, addToLake, withDatabase } from "./add-database.t
 import { type AttachFlags, attach, type Reader, readers } from "./attach.ts";
 import { type LakeFlags, withCatalog, withCatalogFailures } from "./lake-flags.ts";
 import { formats } from "./record-format.ts";
-import { withYes } from "@blumfeld/terminal/connection/flags";
 import { type RemoveFlags, removeFromLake } from "./remove.ts";
 import { showStatus } from "./status.ts";
 

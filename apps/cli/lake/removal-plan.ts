@@ -113,7 +113,8 @@ function topicsOf({ prefix, sinks, source }: Setup, inventory: Inventory, option
   const others = [...inventory.connectors].filter(([name]) => name !== source && !sinks.includes(name));
   const reasons: Reasons = new Map();
   for (const topic of inventory.topics) {
-    const isOfPrefix = prefix !== null && (topic.startsWith(`${prefix}.`) || topic === `__debezium-heartbeat.${prefix}`);
+    const isOfPrefix =
+      prefix !== null && (topic.startsWith(`${prefix}.`) || topic === `__debezium-heartbeat.${prefix}`);
     if (!isOfPrefix && !named.includes(topic)) continue;
     const user = others.find(([, { config, topics }]) => {
       const listed = (config.topics ?? "").split(",").map((each) => each.trim());
@@ -141,7 +142,8 @@ function tablesOf({ sinks }: Setup, { connectors, tables, topics }: Inventory, o
     if (other !== undefined) return `${other} has written it too`;
     if (snapshots.some(isByOtherEngine)) return "another engine has written it too";
     // The sinks set these properties only on tables that they create.
-    const hasOurAge = ageProperty in properties && configs.some((config) => config[ageOption] === properties[ageProperty]);
+    const hasOurAge =
+      ageProperty in properties && configs.some((config) => config[ageOption] === properties[ageProperty]);
     return hasOurAge || "blumfeld.snapshots-max" in properties ? null : "blum lake add is not known to have created it";
   };
   const isWritten = (metadata: TableMetadata | null): boolean =>

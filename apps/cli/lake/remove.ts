@@ -13,7 +13,16 @@ import { plainText } from "@blumfeld/terminal/plain-text";
 import { clientOf } from "../connect/worker-flags.ts";
 import { catalogOf, type LakeFlags } from "./lake-flags.ts";
 import { type DatabaseFlags, databaseRemoval } from "./removal-database.ts";
-import { databaseSetup, type Inventory, isOurs, type Kept, type RemovalPlan, removalPlan, type Setup, setupNamed } from "./removal-plan.ts";
+import {
+  databaseSetup,
+  type Inventory,
+  isOurs,
+  type Kept,
+  type RemovalPlan,
+  removalPlan,
+  type Setup,
+  setupNamed,
+} from "./removal-plan.ts";
 
 export type RemoveFlags = LakeFlags & PlanFlags & DatabaseFlags & { readonly keepTables?: boolean };
 
@@ -77,7 +86,8 @@ async function inventoryOf({ admin, catalog, worker }: Services): Promise<Invent
   // A table that is damaged or hidden must not keep the others from being removed.
   const orNull = (error: Error) => (/^(LakeUnavailable|TableProblem)$/.test(error.name) ? null : Promise.reject(error));
   const tables = new Map<string, TableMetadata | null>();
-  for (const table of await catalog.tables()) tables.set(table, (await catalog.load(table).catch(orNull))?.metadata ?? null);
+  for (const table of await catalog.tables())
+    tables.set(table, (await catalog.load(table).catch(orNull))?.metadata ?? null);
   return { connectors, tables, topics: (await admin.listTopics()).map(({ name }) => name) };
 }
 

@@ -34,8 +34,16 @@ export interface SourceNotice<Notice> {
   readonly copy: string | null;
 }
 
+interface AboutTables {
+  readonly table?: string;
+  readonly tables?: readonly string[];
+}
+
+/** Empty if the notice concerns all tables. */
+const tablesOf = ({ table, tables = [] }: AboutTables): readonly string[] => (table ? [table] : tables);
+
 /** What the sources of a sink say about its topics, or about all their tables, holds for the copies too. */
-export function sourceNoticesOf<Notice extends { readonly table?: string }>(
+export function sourceNoticesOf<Notice extends AboutTables>(
   sink: Config,
   configs: Readonly<Record<string, Config>>,
   noticesOf: (connector: string) => readonly Notice[],
@@ -44,15 +52,18 @@ export function sourceNoticesOf<Notice extends { readonly table?: string }>(
   const prefix = configs[connector]?.["topic.prefix"]?.trim();
   if (sink["topics.regex"] && prefix !== undefined)
     return noticesOf(connector).flatMap((notice): SourceNotice<Notice>[] => {
-      if (!notice.table) return [{ notice, copy: null }];
-      const topic = inTopic(`${prefix}.${notice.table}`);
-      return matchesTopic(sink, topic) ? [{ notice, copy: routedTable(sink, topic) }] : [];
+      if (tablesOf(notice).length === 0) return [{ notice, copy: null }];
+      return tablesOf(notice)
+        .map((table) => inTopic(`${prefix}.${table}`))
+        .filter((topic) => matchesTopic(sink, topic))
+        .map((topic) => ({ notice, copy: routedTable(sink, topic) }));
     });
   const topics = (sink.topics ?? "").split(",").map((topic) => topic.trim());
   return topics.flatMap((topic) => {
     const source = sourceOf(topic, configs);
     const notices = source === null ? [] : noticesOf(source.connector);
-    const own = notices.filter(({ table }) => !table || topic.endsWith(`.${inTopic(table)}`));
+    const isOwn = (table: string): boolean => topic.endsWith(`.${inTopic(table)}`);
+    const own = notices.filter((notice) => tablesOf(notice).length === 0 || tablesOf(notice).some(isOwn));
     return own.map((notice) => ({ notice, copy: null }));
   });
 }

@@ -1,8 +1,7 @@
 // The services that have notices, behind one interface: Connect workers, SQL gateways and ksqlDB servers.
 
-import type { Finding } from "@blumfeld/core/base/findings";
-import { keptLogFinding, keptLogOf } from "../connect/kept-log.ts";
 import { ConnectClient } from "@blumfeld/connect/client";
+import type { Finding } from "@blumfeld/core/base/findings";
 import type { HttpFetch } from "@blumfeld/host/http";
 import { KsqlClient } from "@blumfeld/ksql/client";
 import type { ShownNotice } from "@blumfeld/service/notices";
@@ -13,6 +12,7 @@ import { calledServices, type ServiceAddress, serviceAddress } from "@blumfeld/t
 import { serviceFetch } from "@blumfeld/terminal/connection/service-login";
 import type { CliIo } from "@blumfeld/terminal/io";
 import type { Command } from "commander";
+import { keptLogFinding, keptLogOf } from "../connect/kept-log.ts";
 import { type WorkerFlags, withWorker, workerLogin } from "../connect/worker-flags.ts";
 
 export interface NoticeFlags extends WorkerFlags {

@@ -8,13 +8,13 @@ import { knownByMark } from "@blumfeld/core/base";
 import type { LogIdentity } from "@blumfeld/core/model";
 import type { HomeCatalog, NoticeBoard } from "@blumfeld/service";
 import type { InputMarks } from "@blumfeld/service/notices";
-import type { SourceTraces, TraceAction } from "./traces.ts";
 import type { CapturedTables, SinkCopies } from "./comparison.ts";
 import type { TopicPartition } from "./partition.ts";
 import type { Place } from "./place.ts";
 import type { Position, SinkRecord, SourceRecord, WrittenPlace } from "./record.ts";
 import type { Oversize, SourceDestinations, TableResyncs } from "./resync.ts";
 import type { ConfigProblem, PluginSettings, SettingsOf } from "./settings.ts";
+import type { SourceTraces, TraceAction } from "./traces.ts";
 
 /** The settings of a connector, task or worker, as the user wrote them, but with placeholders such as `${file:…}` replaced by their values. */
 export type Config = Readonly<Record<string, string>>;
@@ -200,6 +200,8 @@ export interface TaskReport {
    * nothing. It is shown only while the task reports it, so a loss of data belongs in the context's `notices`.
    */
   readonly notice: string | null;
+  /** For each line of `notice`: the tables that it concerns, or none if it concerns all. */
+  readonly tablesByLine?: readonly (readonly string[])[];
   /** Figures for the worker's metrics. The names of the connector and the task are added to the labels. */
   readonly measures: readonly TaskMeasure[];
 }

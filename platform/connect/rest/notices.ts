@@ -10,7 +10,14 @@ export function noticesOf(worker: Worker, connector: string, tasks?: readonly nu
   const all = worker.config.connectors.get(connector)?.taskConfigs.map((_, task) => task) ?? [];
   const passing = (tasks ?? all).flatMap((task) => {
     const notice = worker.statuses.of(taskItem({ connector, task }))?.notice;
-    return notice === undefined ? [] : passingNotices(`task-${task}`, notice.text, notice.sinceMs);
+    if (notice === undefined) return [];
+    const { sinceMs, tablesByLine = [], text } = notice;
+    const lines = text.split("\n");
+    const ofShown = tablesByLine.filter((_, at) => lines[at]?.trim() !== "");
+    return passingNotices(`task-${task}`, text, sinceMs).map((shown, at): ShownNotice => {
+      const tables = ofShown[at] ?? [];
+      return tables.length === 0 ? shown : { ...shown, tables };
+    });
   });
   const stored = worker.notices.of(connector);
   // A task may repeat a stored notice in its report, for tools that show only the status's trace.

@@ -15,7 +15,10 @@ export function declareTraces(declare: Declare, parts: RestParts): void {
         checkExists(worker, name);
         const entry = existing(worker.config, name);
         if (method === "DELETE" && entry.target !== "STOPPED")
-          throw new HttpError(400, `The connector ${name} still needs what it has made in its database. Stop it first.`);
+          throw new HttpError(
+            400,
+            `The connector ${name} still needs what it has made in its database. Stop it first.`,
+          );
         return (await parts.verifier()).traces(entry, method === "GET" ? "list" : "remove");
       }),
     );

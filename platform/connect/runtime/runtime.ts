@@ -17,6 +17,8 @@ export type TaskState = "RUNNING" | "PAUSED" | "FAILED";
 
 /** What a task reports about itself at the moment (`TaskReport.notice`), and since when it has reported anything. */
 export interface PassingNotice {
+  /** As in `TaskReport`. */
+  readonly tablesByLine?: readonly (readonly string[])[];
   readonly text: string;
   readonly sinceMs: number;
 }

@@ -84,8 +84,15 @@ function statusIn(value: string | null): Status | null {
     workerId: fields.text("worker_id"),
     generation: fields.count("generation"),
     version: fields.textOrNull("version"),
-    ...(fields.has("notice") && { notice: noticeIn(new JsonFields(fields.object("notice"))) }),
+    ...(fields.has("notice") && {
+      notice: { ...noticeIn(new JsonFields(fields.object("notice"))), ...tablesIn(fields.object("notice")) },
+    }),
   };
+}
+
+function tablesIn({ tablesByLine }: { readonly tablesByLine?: unknown }): Pick<PassingNotice, "tablesByLine"> {
+  const isNames = (line: unknown): boolean => Array.isArray(line) && line.every((name) => typeof name === "string");
+  return Array.isArray(tablesByLine) && tablesByLine.every(isNames) ? { tablesByLine } : {};
 }
 
 const noticeIn = (fields: JsonFields): PassingNotice => ({

@@ -75,7 +75,11 @@ export class Copies {
 
   get list(): CopyList {
     const refused = [...this.#refused].map(([topic, reason]) => ({ topic, reason }));
-    return { copies: this.found.map(({ facts }) => facts), refused, ...(this.#emptied.length > 0 && { emptied: this.#emptied }) };
+    return {
+      copies: this.found.map(({ facts }) => facts),
+      refused,
+      ...(this.#emptied.length > 0 && { emptied: this.#emptied }),
+    };
   }
 
   /** Looks into the copies of tables that were dropped or renamed. Such a copy is right if it has no rows. */
@@ -164,8 +168,7 @@ export class Copies {
     this.admin = new Admin(this.client);
     this.onClose(() => this.admin.close());
     const topics = await this.#topicsOf(config);
-    for (const topic of topics)
-      this.#refused.set(topic, noSource);
+    for (const topic of topics) this.#refused.set(topic, noSource);
     for (const { entry, topics: written } of sources) {
       const prefix = entry.config["topic.prefix"]?.trim();
       const own = topics.filter((topic) => written.includes(topic) || (prefix && topic.startsWith(`${prefix}.`)));
@@ -208,8 +211,12 @@ export class Copies {
     for (const topic of topics.filter((each) => each.startsWith(prefix))) {
       const table = topic.slice(prefix.length);
       const origin = originOf(table, captured.tables[0]?.origin);
-      const copiesOf = () => this.sink.namesOf(sinkRouter.route({ ...sourceRouter.route({ topic, value: { source: origin }, isUnwrapped: false }), topic }));
-      if (origin !== null) this.#orphans.set(topic, () => copiesOf().map((copy) => ({ source, table, topic, sink, copy })));
+      const copiesOf = () =>
+        this.sink.namesOf(
+          sinkRouter.route({ ...sourceRouter.route({ topic, value: { source: origin }, isUnwrapped: false }), topic }),
+        );
+      if (origin !== null)
+        this.#orphans.set(topic, () => copiesOf().map((copy) => ({ source, table, topic, sink, copy })));
     }
     for (const table of captured.tables) {
       const record = sourceRouter.route({ topic: table.topic, value: { source: table.origin }, isUnwrapped: false });

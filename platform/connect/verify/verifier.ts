@@ -3,12 +3,12 @@
 import { type Clock, type Random, shellWord, sleep, type Timers } from "@blumfeld/core/base";
 import { HttpError } from "@blumfeld/service";
 import type { ComparedColumn, SourceTable, TableCopy } from "../api/comparison.ts";
+import type { SourceTraces, TraceAction } from "../api/traces.ts";
 import type { ConnectorEntry } from "../herder/cluster-config.ts";
 import { type CopyPipeline, startCatchUpCheck } from "./catch-up.ts";
-import type { SourceTraces, TraceAction } from "../api/traces.ts";
-import { sourceTraces } from "./source-traces.ts";
 import { Comparison } from "./compare.ts";
 import { Copies, type CopiesParts, type FoundCopy, type SourceEntry } from "./copies.ts";
+import { sourceTraces } from "./source-traces.ts";
 import type {
   ComparedRows,
   CopyFacts,

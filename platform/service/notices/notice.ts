@@ -49,4 +49,6 @@ export interface NoticeBoard {
 export interface ShownNotice extends Notice {
   /** Set if a task reports it only while its cause lasts. It is not stored, and cannot be dismissed. */
   readonly isPassing?: true;
+  /** Set if a passing notice concerns only these tables. */
+  readonly tables?: readonly string[];
 }

@@ -28,7 +28,7 @@ export interface TaskControl {
   /** Shows in the task's status that the task waits for another system, with the reason. Null: it no longer waits. */
   waiting(reason: string | null): void;
   /** Shows what the task reports about itself in its status, until it reports something else. */
-  noticed(notice: string | null): void;
+  noticed(notice: string | null, tablesByLine?: readonly (readonly string[])[]): void;
   onTopicUsed(topic: string): void;
 }
 

@@ -69,7 +69,8 @@ export class SourceTaskRun {
     const polled = await retrier.call(() => task.poll());
     if (polled === null) return;
     const tookMs = control.clock.monotonicMs() - beganMs;
-    control.noticed(task.report?.().notice ?? null);
+    const report = task.report?.();
+    control.noticed(report?.notice ?? null, report?.tablesByLine);
     if (polled.length === 0) {
       this.#proofs.onPolled(task);
       return sleep(control.timers, Math.max(0, emptyPollMsMin - tookMs), control.signal);

@@ -156,9 +156,10 @@ export class ManagedTask implements TaskControl {
       this.#tell("RUNNING", reason === null ? (this.#noticeText ?? this.#lastFailure) : this.secrets.hide(reason));
   }
 
-  noticed(text: string | null): void {
+  noticed(text: string | null, tablesByLine?: PassingNotice["tablesByLine"]): void {
     if (text === (this.#notice?.text ?? null)) return;
-    this.#notice = text === null ? null : { text, sinceMs: this.#notice?.sinceMs ?? Math.round(this.clock.wallMs()) };
+    const sinceMs = this.#notice?.sinceMs ?? Math.round(this.clock.wallMs());
+    this.#notice = text === null ? null : { text, sinceMs, ...(tablesByLine && { tablesByLine }) };
     if (this.#isStarted && this.#isPaused) this.#tell("PAUSED", null);
     else this.waiting(this.#waitReason);
   }

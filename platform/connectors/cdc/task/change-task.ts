@@ -162,8 +162,14 @@ class ChangeTask implements SourceTask {
 
   report(): TaskReport {
     const report = this.#options.reader.report?.() ?? { notice: null, measures: [] };
-    const { text } = this.#notices;
-    return text === null ? report : { ...report, notice: report.notice === null ? text : `${report.notice}\n${text}` };
+    const { tablesByLine, text } = this.#notices;
+    if (text === null) return report;
+    const general = report.notice?.split("\n") ?? [];
+    return {
+      ...report,
+      notice: [...general, text].join("\n"),
+      tablesByLine: [...general.map(() => []), ...tablesByLine],
+    };
   }
 
   async close(): Promise<void> {

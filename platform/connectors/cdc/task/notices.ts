@@ -28,6 +28,8 @@ export class Notices {
   readonly #stored = new Set<string>();
   /** The changes of the board that are still to be made, by subject. Null withdraws. */
   readonly #unstored = new Map<string, PreparedLoss | null>();
+  readonly #tablesBySubject = new Map<string, readonly string[]>();
+  #tablesByLine: (readonly string[])[] = [];
   #text: string | null = null;
 
   constructor(logger?: Pick<Logger, "warn">, store?: NoticeStore) {
@@ -35,17 +37,23 @@ export class Notices {
     this.#store = store;
   }
 
-  /** Replaces the notice about a condition. Null withdraws it. */
-  set(subject: string, text: string | null): void {
+  /** Replaces the notice about a condition. Null withdraws it. `tables`: those that it concerns, unless all. */
+  set(subject: string, text: string | null, tables: readonly string[] = []): void {
     if ((this.#bySubject.get(subject) ?? null) === text) return;
     if (text === null) this.#bySubject.delete(subject);
     else {
       this.#bySubject.set(subject, text);
       this.#logger?.warn({}, text);
     }
+    if (text === null) this.#tablesBySubject.delete(subject);
+    else this.#tablesBySubject.set(subject, tables);
     const shown = [...this.#bySubject.values()].slice(0, shownMax);
     const rest = this.#bySubject.size - shown.length;
     if (rest > 0) shown.push(`The worker's log has ${rest} more of these warnings.`);
+    const all = [...this.#tablesBySubject.values()];
+    const others = all.splice(shownMax);
+    all.push(others.some(({ length }) => length === 0) ? [] : [...new Set(others.flat())]);
+    this.#tablesByLine = shown.flatMap((lines, at) => lines.split("\n").map(() => all[at]!));
     this.#text = shown.length === 0 ? null : shown.join("\n");
   }
 
@@ -53,7 +61,7 @@ export class Notices {
   lose(loss: PreparedLoss): void {
     const subject = prefixOf(loss.table, loss.needs) + loss.about;
     if (this.#bySubject.get(subject) === loss.text) return;
-    this.set(subject, loss.text);
+    this.set(subject, loss.text, [loss.table]);
     if (this.#store !== undefined) this.#unstored.set(subject, loss);
   }
 
@@ -115,6 +123,11 @@ export class Notices {
         this.#stored.delete(subject);
         this.set(subject, null);
       }
+  }
+
+  /** For each line of `text`: the tables that it concerns, or none if it concerns all. */
+  get tablesByLine(): readonly (readonly string[])[] {
+    return this.#tablesByLine;
   }
 
   /** The notices, one in each line. Null if there are none. */
