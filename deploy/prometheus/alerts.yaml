@@ -236,6 +236,13 @@ groups:
         annotations:
           summary: "The connector {{ $labels.connector }} skips records"
           description: "They are in its dead letter queue, if it has one."
+      - alert: BlumfeldCdcSlotKeepsLog
+        expr: blumfeld_cdc_slot_kept_bytes > 2^30
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "PostgreSQL keeps more than 1 GiB of log for the slot {{ $labels.slot }}"
+          description: "It can fill the database's disk. Look for a long transaction and at `blum connector status`, and set max_slot_wal_keep_size."
       - alert: BlumfeldRestRecordsRefused
         expr: increase(blumfeld_rest_records_refused_total[5m]) > 0
         for: 10m

@@ -6,8 +6,10 @@ import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { encodeSealed } from "@blumfeld/core/log";
+import pg from "pg";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { certificateEndingAt } from "../../../support/expiring-certificates.ts";
+import { databasePassword, startPostgresql } from "../connect/databases.ts";
 import { projectDir } from "../runner/cache.ts";
 import { mustRun, run } from "../runner/process.ts";
 import { addressOf, Container, removeContainers, until, volumeWith } from "./containers.ts";
@@ -146,6 +148,35 @@ test("faults of connectors, jobs, queries and their records", async () => {
   await fires("KsqlQueryFailed", 'query=~"CSAS_STRICT.*"', broken);
   await fires("RestRecordsRefused", "", () => produce("tiny", "x".repeat(200)));
   await fires("MqttMessagesLost", "", publish);
+});
+
+test("an open transaction that makes a slot keep its log", async () => {
+  await using database = await startPostgresql(["wal_level=logical", "fsync=off"]);
+  const client = new pg.Client({
+    host: "127.0.0.1",
+    port: database.port,
+    user: "postgres",
+    password: databasePassword,
+  });
+  await client.connect();
+  await client.query("CREATE TABLE notes (id int PRIMARY KEY)");
+  const config = {
+    "connector.class": "PostgresCdc",
+    "database.hostname": "127.0.0.1",
+    "database.port": String(database.port),
+    "database.user": "postgres",
+    "database.password": databasePassword,
+    "database.dbname": "postgres",
+    "topic.prefix": "held",
+  };
+  await mustPost("connect:8083", "/connectors", { name: "held", config });
+  await until(async () => expect(await query("blumfeld_cdc_slot_kept_bytes")).not.toEqual([]));
+  await client.query("BEGIN");
+  // Each file of the log has 16 MiB.
+  for (let id = 0; id < 66; id++) await client.query(`INSERT INTO notes VALUES (${id}); SELECT pg_switch_wal()`);
+  await fires("CdcSlotKeepsLog", 'slot="debezium"');
+  await client.end();
+  await fetch(`http://${addressOf("connect")}:8083/connectors/held`, { method: "DELETE" });
 });
 
 test("a sink whose records were deleted before it read them", async () => {
