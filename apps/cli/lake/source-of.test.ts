@@ -51,3 +51,12 @@ test("a source's notices reach the tables that they concern, also those of a who
   expect(found(keyless!.config)).toEqual(["public.log shop.log_changes", "undefined null"]);
   expect(found({ topics: "shop.public.My_orders" })).toEqual(["public.My orders null", "undefined null"]);
 });
+
+test("a notice about some tables marks only the sinks of these", () => {
+  const sources = { db: { "connector.class": "PostgresCdc", "topic.prefix": "db" } };
+  const count = (sink: Record<string, string>) =>
+    sourceNoticesOf(sink, sources, () => [{ tables: ["s.a", "s.b"] }]).length;
+  const ofPattern = (pattern: string) => count({ "iceberg.tables.source-connector": "db", "topics.regex": pattern });
+  expect([count({ topics: "db.s.b" }), count({ topics: "db.s.c" })]).toEqual([1, 0]);
+  expect([ofPattern("db.*"), ofPattern("db.s.c")]).toEqual([2, 0]);
+});

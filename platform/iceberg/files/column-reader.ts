@@ -102,7 +102,7 @@ export async function openColumns(
       for (const [start, group] of groupsByFirstRow) {
         const count = Number(group.num_rows);
         if (!isWanted(start, start + count)) continue;
-        await loadFlatColumns(group);
+        if (flat.length > 0) await loadFlatColumns(group);
         yield { start, count };
       }
       return;

@@ -120,6 +120,7 @@ test("a crash and a failover that lose nothing need no resync", async () => {
     "connection.password": password,
     "insert.mode": "upsert",
     "primary.key.mode": "record_key",
+    "delete.enabled": "true",
     "schema.evolution": "basic",
     "truncate.enabled": "true",
   });
