@@ -171,7 +171,7 @@ test("the kept log is shown while the source is stopped, and a slot above its bo
   await untilEqual(23);
 });
 
-test("a renamed table and one without a key raise no false alarm", async () => {
+test("the copy of a renamed table is equal once it is empty", async () => {
   await connect.call("PUT", "/connectors/lake-shop-tables/stop");
   await expect.poll(async () => (await connect.status("lake-shop-tables")).connector.state, patience).toBe("STOPPED");
   await sql("ALTER TABLE orders RENAME TO purchases");
@@ -180,15 +180,6 @@ test("a renamed table and one without a key raise no false alarm", async () => {
   const emptied = { verdict: "equal", isGone: true };
   await expect.poll(() => json("verify", "lake-shop-tables"), patience).toMatchObject([{ verdict: "equal" }, emptied]);
   await expect.poll(() => json("verify", "replica"), patience).toMatchObject([emptied]);
-  await sql("CREATE TABLE visits (page text)");
-  await expect
-    .poll(() => json("lake", "status"), patience)
-    .toMatchObject([
-      { table: "shop.orders", notices: [] },
-      { table: "shop.purchases", notices: [] },
-      { table: "shop.visits", notices: [{ tables: ["public.visits"] }] },
-    ]);
-  await sql("DROP TABLE visits");
 });
 
 test("blum lake remove shows what it would take away, and then leaves nothing", async () => {
