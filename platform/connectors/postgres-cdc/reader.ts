@@ -245,7 +245,7 @@ export class PostgresReader implements ChangeReader {
     const onLoss = (table: TableId, column: string, text: string): void => {
       const name = `${tableText(table)}.${column}`;
       if (choice.has(table) && rules.includes(table, column))
-        run.notices.set(`values of ${name}`, `The column ${name} ${text}`);
+        run.notices.set(`values of ${name}`, `The column ${name} ${text}`, [tableText(table)]);
     };
     const running: Running = {
       ...run,

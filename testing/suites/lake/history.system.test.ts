@@ -61,8 +61,8 @@ const add = (...more: string[]) =>
 const source = "/connectors/lake-shop-source";
 const data = String(await sql("SHOW data_directory"));
 const saved = join(folder, "saved");
-const insert = (first: number, last: number, server = database) =>
-  sql(`INSERT INTO orders SELECT n, repeat('x', 500) FROM generate_series(${first}, ${last}) n`, server);
+const insert = (first: number, last: number) =>
+  sql(`INSERT INTO orders SELECT n, repeat('x', 500) FROM generate_series(${first}, ${last}) n`);
 const resyncCount = async () =>
   JSON.stringify(await connect.call("GET", `${source}/resyncs`)).split('"done"').length - 1;
 const leftovers = () =>
@@ -161,7 +161,11 @@ test("the kept log is shown while the source is stopped, and a slot above its bo
   await sql("DELETE FROM orders WHERE id > 20");
   const before = await resyncCount();
   await whileStopped(async () => {
-    await connect.call("PATCH", `${source}/config`, { "blumfeld.slot.kept.bytes.max": "8000000" });
+    // A slot that is confirmed might shrink before it is first measured.
+    await connect.call("PATCH", `${source}/config`, {
+      "blumfeld.slot.kept.bytes.max": "8000000",
+      "lsn.flush.mode": "manual",
+    });
     for (const id of [21, 22, 23]) await sql(`SELECT pg_switch_wal(); INSERT INTO orders VALUES (${id})`);
     const shown = /keeps [\d.]+ M\w+ of its log for the slot blum_lake_shop/;
     expect(await blum("lake", "status")).toMatchObject({ code: 1, out: expect.stringMatching(shown) });
@@ -180,6 +184,18 @@ test("the copy of a renamed table is equal once it is empty", async () => {
   const emptied = { verdict: "equal", isGone: true };
   await expect.poll(() => json("verify", "lake-shop-tables"), patience).toMatchObject([{ verdict: "equal" }, emptied]);
   await expect.poll(() => json("verify", "replica"), patience).toMatchObject([emptied]);
+});
+
+test("a notice about a table without a key marks only that", async () => {
+  await sql("CREATE TABLE visits (page text)");
+  await expect
+    .poll(() => json("lake", "status"), patience)
+    .toMatchObject([
+      { table: "shop.orders", notices: [] },
+      { table: "shop.purchases", notices: [] },
+      { table: "shop.visits", notices: [{ tables: ["public.visits"] }] },
+    ]);
+  await sql("DROP TABLE visits");
 });
 
 test("blum lake remove shows what it would take away, and then leaves nothing", async () => {
@@ -210,4 +226,25 @@ test("a database that was away is cleaned up later", async () => {
   await database.start();
   expect(await blum("lake", "remove", "shop", "--yes", "--database", url)).toMatchObject({ code: 0, error: "" });
   expect([await leftovers(), await connect.connectors()]).toEqual([0, []]);
+});
+
+test("the lake follows a move to another server, as by a dump", async () => {
+  await add("--tables", "public.purchases");
+  await untilEqual(23, ["shop.purchases"]);
+  await sql("CREATE TABLE purchases (id int PRIMARY KEY, note text); INSERT INTO purchases VALUES (1)", other);
+  await connect.call("PATCH", `${source}/config`, { "database.port": String(other.port) });
+  await untilEqual(1, ["shop.purchases"]);
+  await sql("INSERT INTO purchases VALUES (2)", other);
+  await untilEqual(2, ["shop.purchases"]);
+});
+
+test("the table of a topic is removed without the topic", async () => {
+  await blum("lake", "add", "shop.public.purchases", "--table", "extra", "--interval", "0.3");
+  await untilEqual(2, ["lake.extra"]);
+  expect(await json("lake", "remove", "lake.extra", "--yes")).toMatchObject({
+    connectors: ["lake-extra"],
+    tables: ["lake.extra"],
+    kept: [],
+  });
+  expect((await blum("topic", "list")).out).toContain("shop.public.purchases");
 });

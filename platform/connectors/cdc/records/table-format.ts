@@ -141,6 +141,7 @@ export class TableFormats {
           this.#notices.set(
             `conversion ${name}`,
             `A value of ${name} was sent as null (event.converting.failure.handling.mode=warn): ${(error as Error).message}.`,
+            [tableText(table.id)],
           );
         return null;
       }

@@ -83,7 +83,7 @@ export class CollectionWatch {
       )
       .map((each) => tableText(idOf(each)));
     const text = `MongoDB sends no changes of time series collections and views, so no topic has the documents of ${names.join(", ")}. Leave them out with collection.include.list or collection.exclude.list.`;
-    notices.set("unwatchable", names.length === 0 ? null : text);
+    notices.set("unwatchable", names.length === 0 ? null : text, names);
   }
 
   isKnown({ coll, db }: Namespace): boolean {

@@ -105,7 +105,7 @@ export class CascadeWatch {
   #report(passing: readonly string[]): Promise<void> {
     const names = [...this.#names];
     const problem = cascadeProblem(names);
-    this.#options.notices.set("foreign keys", problem && `${problem}. ${cascadeStep}`);
+    this.#options.notices.set("foreign keys", problem && `${problem}. ${cascadeStep}`, names);
     return this.#options.watch.onCascades(names, passing);
   }
 }

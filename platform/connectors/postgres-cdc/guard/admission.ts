@@ -36,7 +36,7 @@ export function admissionsOf(view: CatalogView, publication: Publication, remedi
     if (needs === null) refused.push(table);
     else admitted.push({ table, needs });
   }
-  return { admitted, notice: refusedNotice(refused, view) };
+  return { admitted, refused, notice: refusedNotice(refused, view) };
 }
 
 function needsOf(table: CatalogTable, { refusals }: CatalogView, remedies: Remedies): Admission["needs"] | null {

@@ -17,6 +17,11 @@ interface Outline extends TableOutline {
   readonly generated: readonly string[];
 }
 
+interface TablesNotice {
+  readonly text: string;
+  readonly tables: readonly string[];
+}
+
 /** Renews these notices. Its queries wait for no lock on a table, except on one with a row filter. */
 export async function noticeSetup(running: Running): Promise<void> {
   const { choice, config, notices, session } = running;
@@ -39,16 +44,19 @@ export async function noticeSetup(running: Running): Promise<void> {
   const refusing = chosen
     .filter(({ oid }) => publication.tables.has(oid))
     .flatMap(({ oid }) => refusals.get(oid) ?? []);
-  notices.set("writes", writesNotice(publication, refusing));
-  notices.set("unpublished", unpublishedNotice(running, publication, all, logged, refusals));
+  const setAbout = (subject: string, notice: TablesNotice | null): void =>
+    notices.set(subject, notice?.text ?? null, notice?.tables);
+  notices.set("writes", writesNotice(publication, refusing), refusing.map(tableText));
+  setAbout("unpublished", unpublishedNotice(running, publication, all, logged, refusals));
   notices.set("partitions", partitionsNotice(running, publication, all, chosen));
   notices.set("operations", operationsNotice(running, publication));
-  notices.set("generated", generatedNotice(running, publication, logged));
+  setAbout("generated", generatedNotice(running, publication, logged));
   notices.set(
     "unlogged",
     unlogged.length === 0
       ? null
       : `The connector does not read the unlogged tables ${namesOf(unlogged)}. Run ALTER TABLE ${tableSql(unlogged[0]!)} SET LOGGED; or exclude them with table.exclude.list.`,
+    unlogged.map(tableText),
   );
 }
 
@@ -63,7 +71,7 @@ function unpublishedNotice(
   all: readonly Outline[],
   chosen: readonly Outline[],
   refusals: ReadonlyMap<number, Refusal>,
-): string | null {
+): TablesNotice | null {
   // Without a list of tables and without a snapshot, the publication alone chooses the tables.
   const isNamed = ["table.include.list", "schema.include.list"].some((each) => (config[each] ?? "").trim() !== "");
   const isLeftToPublication = !isNamed && /^\s*(no_data|never)/i.test(config["snapshot.mode"] ?? "");
@@ -78,7 +86,8 @@ function unpublishedNotice(
   if (missing.length === 0) return null;
   const refusal = refusals.get(missing[0]!.oid);
   const caution = refusal === undefined ? "" : ` Before you add it: ${refusalText(refusal)}`;
-  return `The publication ${name} lacks ${namesOf(missing)}, so the connector gets no changes of them. Run ALTER PUBLICATION ${quoted(name)} ADD TABLE ${tableSql(missing[0]!)}; or name only the other tables in table.include.list.${caution}`;
+  const text = `The publication ${name} lacks ${namesOf(missing)}, so the connector gets no changes of them. Run ALTER PUBLICATION ${quoted(name)} ADD TABLE ${tableSql(missing[0]!)}; or name only the other tables in table.include.list.${caution}`;
+  return { text, tables: missing.map(tableText) };
 }
 
 /** The settings choose a partitioned table and the log names its partitions, or the other way round. */
@@ -121,7 +130,7 @@ function generatedNotice(
   { config, resyncs }: Running,
   publication: Publication,
   chosen: readonly Outline[],
-): string | null {
+): TablesNotice | null {
   // The automatic mode reads the values from the table, if the log has the row's key.
   const isRead = ({ generated, key }: Outline): boolean =>
     resyncs.isAutomatic && key.length > 0 && !key.some((name) => generated.includes(name));
@@ -134,5 +143,6 @@ function generatedNotice(
         .map((name) => ({ namespace: tableText(table), name })),
     );
   if (columns.length === 0) return null;
-  return `The log has no values of the generated columns ${namesOf(columns)}, so only the rows of snapshots have them. Exclude them with column.exclude.list. With blumfeld.resync.mode=auto, the connector reads them from a table that has a key of other columns.`;
+  const text = `The log has no values of the generated columns ${namesOf(columns)}, so only the rows of snapshots have them. Exclude them with column.exclude.list. With blumfeld.resync.mode=auto, the connector reads them from a table that has a key of other columns.`;
+  return { text, tables: [...new Set(columns.map(({ namespace }) => namespace))] };
 }

@@ -159,12 +159,12 @@ export class TableWatch {
     const { config, logger, notices, resyncs } = this.#running;
     const publication = this.#lastView?.publication;
     if (!isFiltered(config) || !publication || publication.isForAllTables) return;
-    const { admitted, notice } = admissionsOf(this.#view, publication, {
+    const { admitted, notice, refused } = admissionsOf(this.#view, publication, {
       // The connector alters a table only to continue a copy that it has begun.
       mayLend: (name) => resyncs.isAutomatic && guardModeOf(config) !== "off" && this.#known.tables.has(name),
       maySendGenerated: maySendGenerated(this.#running),
     });
-    notices.set("identity", notice);
+    notices.set("identity", notice, refused.map(tableText));
     if (this.#time.nowMs() < this.#publishesFromMs) return;
     let isAdded = false;
     for (const admission of admitted) {
@@ -176,6 +176,7 @@ export class TableWatch {
           notices.set(
             `identity of ${table}`,
             `${table} has lost its replica identity, so the connector has set REPLICA IDENTITY FULL to keep it writable and captured.`,
+            [table],
           );
       } catch (error) {
         // The status names the table as one that the publication lacks. The user may not own it, or it may be locked.
