@@ -29,7 +29,7 @@ export const usage = `npm run check -- bench [MEASURE…] [options]
                     beside bare scripts; its memory and start with ten connectors,
                     cdc: changes of PostgreSQL, MariaDB and MySQL through a Connect worker: snapshot, log, delay, memory;
                     one of them: cdc-postgresql, cdc-mariadb, cdc-mysql, cdc-mongodb; cdc-avro: PostgreSQL's changes as Avro,
-                    cdc-tables: 500 quiet tables on their way into the lake,
+                    cdc-tables: 500 quiet tables on their way into the lake; cdc-topics: the size of a database's topics,
                     lake: the Iceberg sink; one by name too: lake-appends, lake-upserts, lake-age, lake-scan,
                     lake-verify, lake-commits,
                     standby: following a cluster, a switch, a restore, a backup's memory; one by name too: standby-follow,

@@ -115,7 +115,7 @@ test.each([
     "--max-allowed-packet=64M",
   ]);
   const login = { host: "127.0.0.1", port: database.port, user: "blumfeld", password, database: "test" };
-  const client = await mysql.createConnection({ ...login, allowPublicKeyRetrieval: true });
+  const client = await mysql.createConnection({ ...login, allowPublicKeyRetrieval: true } as mysql.ConnectionOptions);
   await using _ = { [Symbol.asyncDispose]: () => client.end() };
   const [before, after] = [randomBytes(16 * mebibyte), randomBytes(16 * mebibyte)];
   await client.query("CREATE TABLE odd (id int PRIMARY KEY, wide decimal(65, 30), clock time, body longblob)");
@@ -133,6 +133,8 @@ test.each([
 
 test("MongoDB's values arrive", async () => {
   await using database = await startReplicaSet(1, ["--setParameter=periodicNoopIntervalSecs=1"]);
+  // The test server's small cache refuses a document of this size.
+  await database.client.db("admin").command({ setParameter: 1, wiredTigerEngineRuntimeConfig: "cache_size=2G" });
   const odd = database.client.db("test").collection("odd");
   const [before, after] = [randomBytes(16_700_000), randomBytes(16_700_000)];
   await odd.insertOne({ price: new Decimal128("1.5"), far: 0.5, body: before });

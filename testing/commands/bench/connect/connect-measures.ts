@@ -15,6 +15,7 @@ import { MongodbChanges } from "./mongodb-measure.ts";
 import { QuietTablesMeasure } from "./quiet-tables-measure.ts";
 import { SearchSinkMeasure } from "./search-sink-measure.ts";
 import { TenConnectorsMeasure } from "./ten-connectors-measure.ts";
+import { TopicSizeMeasure } from "./topic-size-measure.ts";
 
 export interface ConnectMeasureOptions {
   readonly bootstrap: string;
@@ -39,7 +40,8 @@ type Measures = readonly (new (options: ConnectMeasureOptions) => ConnectMeasure
 /** The measures by their names on the command line. */
 const measures = {
   connect: [FileCopyMeasure, MirrorMeasure, SearchSinkMeasure, LakeSinkMeasure, TenConnectorsMeasure],
-  cdc: [PostgresChanges, MariadbChanges, MysqlChanges, PostgresAvroChanges, QuietTablesMeasure],
+  cdc: [PostgresChanges, MariadbChanges, MysqlChanges, PostgresAvroChanges, QuietTablesMeasure, TopicSizeMeasure],
+  "cdc-topics": [TopicSizeMeasure],
   "cdc-postgresql": [PostgresChanges],
   "cdc-mariadb": [MariadbChanges],
   "cdc-mysql": [MysqlChanges],
