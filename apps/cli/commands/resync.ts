@@ -17,7 +17,7 @@ Examples:
   blum resync shop public.orders --no-wait     returns once the request is stored
   blum resync shop public.orders --rows-only   for a compacted topic; rows that are gone stay in the copies
 
-CONNECTOR is the source: PostgresCdc, MysqlCdc, MariadbCdc or MongodbCdc. The table's copies are incomplete until their
+CONNECTOR is the source: PostgresCdc, MysqlCdc, MariadbCdc or MongodbCdc. The table's copies are outdated until their
 sinks have the rows. The reading continues if this command ends, and begins again if the worker does.`;
 
 interface ResyncFlags extends WorkerFlags {

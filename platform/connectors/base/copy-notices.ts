@@ -3,7 +3,7 @@ import type { NoticeBoard, NoticeInit, TopicPartition } from "@blumfeld/connect"
 import { shellWord } from "@blumfeld/core/base";
 import { gapsBefore } from "@blumfeld/service/notices";
 
-export type CopyFault = "truncate" | "deletes" | "refused" | "order" | "columns" | "key" | "emptied";
+export type CopyFault = "truncate" | "deletes" | "refused" | "order" | "columns" | "key" | "emptied" | "reading";
 
 /** The settings cause these, so they are about a whole topic. */
 const ofTopics: readonly CopyFault[] = ["truncate", "deletes"];
@@ -68,6 +68,15 @@ export class CopyNotices {
       place,
       () =>
         `The key of ${place.table} is (${names.join(", ")}), but its copy uses only ${ownCount} of these fields, so rows may replace and delete each other. Give the copy the whole key.`,
+    );
+  }
+
+  awaitReading(place: FaultPlace): void {
+    this.add(
+      "reading",
+      place,
+      () =>
+        `The copy of ${place.table} keeps its former rows until a resync has ended. If that has failed, start another.`,
     );
   }
 

@@ -8,11 +8,22 @@ export interface Mark {
   readonly resyncId: string | null;
 }
 
+/** How many rows of a reading a copy has got. */
+export interface StagedRows {
+  readonly count: number;
+  /** How many the reading has. Null until its last row has come. */
+  readonly total: number | null;
+  /** By partition, the offset after the last row that was counted. */
+  readonly offsets: Readonly<Record<number, number>>;
+}
+
 export interface LastTruncate extends Mark {
   /** The ids of the readings before it. Those of an idle database have the same position. */
   readonly earlierIds: readonly string[];
   /** Set from a reading until the next row, which decides the columns and the key of a copy that is created anew. */
   readonly awaitsRow?: true | undefined;
+  /** Set while the reading's rows are collected beside the copy. */
+  readonly staged?: StagedRows | undefined;
 }
 
 const earlierIdsMax = 8;
@@ -52,8 +63,8 @@ export function afterTruncate({ position, resyncId }: Mark, last: LastTruncate |
 /** The form in which a copy stores it. No truncate is the empty string. */
 export function truncateText(last: LastTruncate | null): string {
   if (last === null) return "";
-  const { awaitsRow, earlierIds, position, resyncId } = last;
-  return JSON.stringify({ position: position && positionText(position), resyncId, earlierIds, awaitsRow });
+  const { awaitsRow, earlierIds, position, resyncId, staged } = last;
+  return JSON.stringify({ position: position && positionText(position), resyncId, earlierIds, awaitsRow, staged });
 }
 
 export function parseTruncate(text: string): LastTruncate | null {

@@ -1,12 +1,14 @@
 // Makes indices follow the change records of tables: follows truncates and new readings, leaves out changes that are
 // outdated, and raises notices for all the rest.
-import { RetriableError, type SinkRecord, type TopicPartition } from "@blumfeld/connect";
+import { type Config, RetriableError, type SinkRecord, type TopicPartition } from "@blumfeld/connect";
 import type { CopyFault } from "../base/copy-notices.ts";
 import { type CopyContext, CopyWatch, type TableChange } from "../base/copy-watch.ts";
 import { afterTruncate, isNewTruncate, type LastTruncate } from "../base/last-truncate.ts";
 import { memberOf } from "../base/log-position.ts";
+import { announcesEnd, selectsRows } from "../base/resync-end.ts";
 import { fieldNamesOf } from "../base/row-shape.ts";
 import { placeholderTest } from "../cdc/types/placeholder.ts";
+import { DeferredTruncates } from "./deferred-truncates.ts";
 import type { Indices } from "./indices.ts";
 import type { Operation, OperationMaker } from "./operation.ts";
 import type { SearchSinkOptions } from "./options.ts";
@@ -27,6 +29,8 @@ const isPlaceholder = placeholderTest("__debezium_unavailable_value");
 
 export class SearchFollower {
   readonly watch: CopyWatch;
+  readonly deferred: DeferredTruncates;
+  readonly #selectsRows: boolean;
   readonly #parts: FollowerParts;
   readonly #conflicts = new VersionConflicts();
   readonly #origins = new Origins();
@@ -36,8 +40,10 @@ export class SearchFollower {
   readonly #declared = new Set<string>();
   #busyMs = performance.now();
 
-  constructor(context: CopyContext, parts: FollowerParts) {
+  constructor(context: CopyContext & { readonly config: Config }, parts: FollowerParts) {
     this.watch = new CopyWatch(context);
+    this.deferred = new DeferredTruncates(context, () => performance.now());
+    this.#selectsRows = selectsRows(context.config);
     this.#parts = parts;
   }
 
@@ -51,9 +57,10 @@ export class SearchFollower {
   operationFor(change: TableChange): Operation | null {
     const { maker, options } = this.#parts;
     const { record, table, topic } = change;
+    const resyncId = this.deferred.onChange(change);
     if (!this.watch.admits(change, maker.indexOf(record.topic), this.#truncates.get(`${topic} ${table}`) ?? null))
       return null;
-    const operation = maker.operationFor(record, options.followsTruncates ? this.#origins.of(change) : null);
+    const operation = maker.operationFor(record, options.followsTruncates ? this.#origins.of(change, resyncId) : null);
     if (operation === null && options.skipsDeletesUnasked)
       this.watch.onDeleteSkipped(
         change,
@@ -96,7 +103,7 @@ export class SearchFollower {
 
   /** `flush` resolves when all earlier records are written. */
   async truncate(truncate: TableChange, flush: () => Promise<void>): Promise<void> {
-    const { client, maker, options } = this.#parts;
+    const { maker, options } = this.#parts;
     const { record, table, topic } = truncate;
     const index = maker.indexOf(record.topic);
     const obstacle = options.followsTruncates
@@ -104,7 +111,10 @@ export class SearchFollower {
       : "set truncate.enabled=true on the sink";
     if (obstacle !== null) return this.watch.notFollowed(truncate, obstacle);
     await flush();
-    await deleteTruncated(client, index, truncate, await this.watch.askPartitionCount(truncate));
+    if (announcesEnd(truncate.whole) && !this.#selectsRows) {
+      this.deferred.add(truncate);
+      this.watch.notices.awaitReading(truncate);
+    } else await this.#delete(truncate, { isDeferred: false });
     // The user may have replaced the index before a new reading, to change the types of its fields.
     this.#declared.delete(index);
     const last = this.#truncates.get(`${topic} ${table}`) ?? null;
@@ -114,6 +124,22 @@ export class SearchFollower {
     // An old change that was applied after the reading began may have replaced a row of that reading.
     if (this.watch.notices.foundMs("order", truncate) < (record.timestamp ?? 0)) repaired.push("order");
     await this.watch.onPassed(truncate, repaired);
+  }
+
+  /** Deletes the documents that the resyncs which have ended did not overwrite. */
+  async endResyncs(flush: () => Promise<void>): Promise<void> {
+    for (const truncate of await this.deferred.due((topic) => this.watch.partitionCountOf(topic))) {
+      await flush();
+      await this.#delete(truncate, { isDeferred: true });
+    }
+  }
+
+  async #delete(truncate: TableChange, { isDeferred }: { readonly isDeferred: boolean }): Promise<void> {
+    const { client, maker } = this.#parts;
+    const partitionCount = await this.watch.askPartitionCount(truncate);
+    await deleteTruncated(client, maker.indexOf(truncate.record.topic), truncate, partitionCount, isDeferred);
+    await this.watch.notices.withdraw(["reading"], truncate, partitionCount);
+    this.deferred.remove(truncate);
   }
 
   /** `conflict`: why the index has kept a document with a higher version instead. */
@@ -137,5 +163,6 @@ export class SearchFollower {
   forget(partitions: readonly TopicPartition[]): void {
     this.watch.forget(partitions);
     this.#conflicts.forget(partitions);
+    for (const partition of partitions) this.deferred.remove(partition);
   }
 }

@@ -10,7 +10,7 @@ export const originField = "__blumfeld_origin";
 /** One request must end within `read.timeout.ms`. */
 const deletedDocumentsMax = 1000;
 const placeNames = ["place0", "place1", "place2"];
-const names = ["partition", "log", ...placeNames];
+const names = ["partition", "log", "reading", ...placeNames];
 
 /** All parts are numbers: a search for words does not find them, and an index without a mapping guesses their type. */
 const numberOf = (...parts: readonly unknown[]): number =>
@@ -22,13 +22,14 @@ const logOf = ({ table, topic }: TableChange, { log }: LogPosition): number => n
 export class Origins {
   #last: { readonly name: string; readonly start: string } | null = null;
 
-  of(change: TableChange): string {
+  /** `resyncId` is that of a truncate before the change, whose documents are not deleted yet. */
+  of(change: TableChange, resyncId: string | null): string {
     const { partition, position, table, topic } = change;
-    const name = `${topic} ${partition} ${table} ${position?.log}`;
+    const name = `${topic} ${partition} ${table} ${position?.log} ${resyncId}`;
     if (this.#last?.name !== name)
       this.#last = {
         name,
-        start: `{"partition":${partitionOf(change)}${position ? `,"log":${logOf(change, position)}` : ""}`,
+        start: `{"partition":${partitionOf(change)}${resyncId ? `,"reading":${numberOf(resyncId)}` : ""}${position ? `,"log":${logOf(change, position)}` : ""}`,
       };
     return `${this.#last.start}${position?.place.map((number, at) => `,"${placeNames[at]}":${number}`).join("") ?? ""}}`;
   }
@@ -39,7 +40,7 @@ export class Origins {
  * A real truncate may be in only one partition, so it also matches all documents with an earlier position. That of
  * a reading does so only for the partitions that the topic had before it was created again, which no truncate reaches.
  */
-function truncatedBy(truncate: TableChange, partitionCount: number): object {
+function truncatedBy(truncate: TableChange, partitionCount: number, isDeferred: boolean): object {
   const { position, resyncId } = truncate;
   const is = (name: string, value: number | bigint): object => ({
     term: { [`${originField}.${name}`]: String(value) },
@@ -61,7 +62,8 @@ function truncatedBy(truncate: TableChange, partitionCount: number): object {
       same.push(is(placeNames[at]!, number));
     }
   }
-  return { bool: { should, minimum_should_match: 1 } };
+  const later = isDeferred && { must_not: is("reading", numberOf(resyncId)) };
+  return { bool: { should, minimum_should_match: 1, ...later } };
 }
 
 /** Declares the field. An index that does not index unknown fields would otherwise lose all documents in a truncate. */
@@ -77,8 +79,9 @@ export async function deleteTruncated(
   index: string,
   truncate: TableChange,
   partitionCount: number,
+  isDeferred: boolean,
 ): Promise<void> {
-  const body = { query: truncatedBy(truncate, partitionCount), max_docs: deletedDocumentsMax };
+  const body = { query: truncatedBy(truncate, partitionCount, isDeferred), max_docs: deletedDocumentsMax };
   for (;;) {
     // A search finds only what a refresh has made visible.
     const refreshed = await call(client, "POST", index, "_refresh");

@@ -93,6 +93,7 @@ export class SearchSinkTask implements SinkTask {
         if (work !== null) await work;
         count++;
       }
+      await this.#follower.endResyncs(() => this.flush());
       await this.#follower.settle(records.length === 0 && this.#queue.size === 0);
     } catch (error) {
       for (const record of records.slice(0, count)) this.#taken.add(record);
@@ -150,7 +151,7 @@ export class SearchSinkTask implements SinkTask {
   /** Never throws. The next `put` reports a problem instead, so that the offsets of records that are already written are still committed. */
   async preCommit(wanted: ReadonlyMap<TopicPartition, number>): Promise<ReadonlyMap<TopicPartition, number>> {
     if (this.#options.isFlushedForCommit) await this.#until(() => this.#queue.size === 0);
-    return this.#offsets.safe(wanted);
+    return this.#offsets.safe(this.#follower.deferred.safe(wanted));
   }
 
   async flush(): Promise<void> {

@@ -32,7 +32,36 @@ export function describeCopy(cluster: ConnectCluster, adapter: CopyAdapter): voi
 
 type Scenarios = Readonly<Record<string, (run: CopyRun) => Promise<void>>>;
 
+/** The copy has its former rows until the last row of a reading, also across a restart and an abandoned reading. */
+async function keepsRows(run: CopyRun, partitionCount: number, config: Config): Promise<void> {
+  await run.createTopic(partitionCount);
+  await run.send(run.rows("c", range(0, 6), "old"));
+  await run.start({ ...following, ...config });
+  await run.expectRows(range(0, 6), "old");
+  const marked = (rows: string) => (record: ProducerRecord) => ({
+    ...record,
+    headers: { ...record.headers, "__blumfeld.resync.rows": rows } as Record<string, string>,
+  });
+  const begun = (id: string, ids: number[]) => [
+    ...run.truncate(id).map(marked("pending")),
+    ...run.rows("r", ids, id, id),
+  ];
+  await run.send([...begun("a", range(20, 26)), ...begun("b", range(10, 16))]);
+  await run.cluster.until(run.name, async () => {
+    expect(await run.notices()).toContainEqual(expect.stringContaining("keeps its former rows"));
+  });
+  await run.cluster.stop(run.name);
+  expect(await run.adapter.rows(run.name)).toEqual(expect.arrayContaining(range(0, 6).map((id) => `${id}:old`)));
+  await run.send([...run.rows("r", [16], "b", "b").map(marked("7")), ...run.rows("c", [17], "b")]);
+  await run.cluster.resume(run.name);
+  await run.expectRows(range(10, 18), "b");
+  await run.cluster.until(run.name, async () => expect(await run.notices()).toEqual([]));
+}
+
 const common: Scenarios = {
+  "the former rows stay until a reading has ended": (run) => keepsRows(run, 1, {}),
+  "the former rows stay until a reading has ended in all partitions": (run) => keepsRows(run, 3, {}),
+
   async "three tasks follow a truncate that is repeated, and two readings at one position"(run) {
     await run.createTopic(3);
     const stretch = [...run.rows("c", range(0, 12), "old"), ...run.truncate(), ...run.rows("c", range(8, 16), "new")];
@@ -95,6 +124,9 @@ const common: Scenarios = {
 };
 
 const reshaping: Scenarios = {
+  "the former rows stay until three tasks have filled the new table": (run) =>
+    keepsRows(run, 3, { ...run.adapter.recreating, "tasks.max": "3" }),
+
   async "a new key and a new type stop the table with a notice, until a reading creates it anew"(run) {
     await run.createTopic(3);
     await run.send(run.rows("c", range(0, 6), "old"));

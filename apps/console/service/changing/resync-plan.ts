@@ -13,7 +13,7 @@ export const planResync: Planner<"connector.resync"> = async (asked, { name, tab
     sheet: sheet(`Read ${table} again`, {
       effects: [
         info(`${name} sends a truncate record and all rows of ${table}. Its other tables continue.`),
-        warning("All copies of the table are emptied, and are incomplete until their sinks have the rows."),
+        warning("All copies of the table are replaced, and are outdated until their sinks have the rows."),
       ],
       commands: [blum("resync", "--", name, table)],
     }),

@@ -6,6 +6,7 @@ import { type Config, runSink, type Schema, type SinkConnector, schemaOf, struct
 import { MemoryNoticeBoard } from "@blumfeld/service/notices";
 import { expect, onTestFinished, test } from "vitest";
 import { resyncHeader } from "../../base/log-position.ts";
+import { pendingRows, resyncRowsHeader } from "../../base/resync-end.ts";
 import { debeziumJdbcSink } from "../debezium/connector.ts";
 import { openSqlite } from "../dialect/sqlite-driver.ts";
 import { jdbcSink } from "./connector.ts";
@@ -63,6 +64,8 @@ function newCopy(settings: Config = {}, connector: SinkConnector = debeziumJdbcS
   };
   return {
     notices,
+    file,
+    query,
     /** Each call is a new task. Returns the rows and the notices' texts. */
     async write(...records: Given[]) {
       await runSink(connector, config, records, { notices });
@@ -127,4 +130,53 @@ test("a reading ends the notices of partitions that a recreated topic no longer 
     "",
     "copy-order:test-other-2",
   ]);
+});
+
+/** A record of a reading whose end is marked. */
+function staged(offset: number, row: Fields | null, { partition = 0, reading = "a", rows = "" } = {}): Given {
+  const record = change(row === null ? "t" : "r", row, { reading });
+  const mark = { name: resyncRowsHeader, schema: null, value: row === null ? pendingRows : rows };
+  return { ...record, offset, partition, headers: [...record.headers!, mark] };
+}
+const waiting = expect.stringContaining("keeps its former rows");
+const stagingTables = "SELECT count(*) FROM sqlite_master WHERE name LIKE 'blumfeld_staged%'";
+
+test.each([
+  [{}, "2,null,5 3,null,6"],
+  [recreating, "2,5 3,6"],
+])("with %j, the former rows and columns stay until the last row of a reading", async (settings, expected) => {
+  const copy = newCopy(settings);
+  await copy.write(
+    change("c", { id: 1, old: 2 }),
+    staged(1, null, { reading: "z" }),
+    staged(2, { id: 9 }, { reading: "z" }),
+  );
+  expect(await copy.write(staged(3, null), staged(4, { id: 2, n: 5 }))).toEqual(["1,2", waiting]);
+  expect(await copy.write(staged(5, { id: 3, n: 6 }, { rows: "2" }))).toEqual([expected]);
+  expect(copy.query(stagingTables)).toBe("0");
+});
+
+test("the last row waits for those of other partitions, and a row that is delivered again counts once", async () => {
+  const copy = newCopy({ "insert.mode": "insert", "primary.key.mode": "none", "delete.enabled": "false" });
+  await copy.write(change("c", { id: 1 }));
+  const records = [staged(1, null), staged(2, { id: 3 }, { rows: "2" }), staged(0, null, { partition: 1 })];
+  await copy.write(...records);
+  expect(await copy.write(...records)).toEqual(["1", waiting]);
+  expect(await copy.write(staged(1, { id: 2 }, { partition: 1 }))).toEqual(["2 3"]);
+});
+
+test("a truncate ends a reading that was abandoned", async () => {
+  const copy = newCopy();
+  await copy.write(change("c", { id: 1 }), staged(1, null), staged(2, { id: 2 }));
+  expect(await copy.write(change("t", null), change("c", { id: 3 }))).toEqual(["3"]);
+  expect(copy.query(stagingTables)).toBe("0");
+});
+
+test("a copy for which another table cannot stand in gets the rows itself", async () => {
+  const copy = newCopy();
+  await copy.write(change("c", { id: 1, n: 1 }));
+  const database = openSqlite(copy.file);
+  database.execute("CREATE UNIQUE INDEX by_n ON test (n)");
+  database.close();
+  expect(await copy.write(staged(1, null), staged(2, { id: 2, n: 1 }))).toEqual(["2,1"]);
 });

@@ -1,16 +1,18 @@
 // Stands between the task and its writer, and makes tables follow the change records of their sources: it follows
 // truncates and new readings, leaves out changes that these have outdated, and raises notices for all the rest.
-import type { SinkRecord, TopicPartition } from "@blumfeld/connect";
-import { housekeepingMs } from "@blumfeld/core/base";
+import type { SinkRecord, SinkTaskContext, TopicPartition } from "@blumfeld/connect";
+import { housekeepingMs, isUnavailable } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
 import type { CopyFault } from "../../base/copy-notices.ts";
 import { type CopyContext, CopyWatch, type TableChange } from "../../base/copy-watch.ts";
-import { afterTruncate, isNewTruncate, isSameTruncate } from "../../base/last-truncate.ts";
+import { afterTruncate, isNewTruncate, isSameTruncate, type Mark } from "../../base/last-truncate.ts";
 import { memberOf } from "../../base/log-position.ts";
+import { announcesEnd, selectsRows } from "../../base/resync-end.ts";
 import { plainTable, type QuoteNames, quoteTable, type TableName } from "../base/table-name.ts";
 import { type Column, DatabaseError, type Dialect, type Session } from "../dialect/dialect.ts";
 import { RecordRefused, type Row } from "./row.ts";
 import type { InsertMode } from "./settings.ts";
+import { isCounted, StagingTable, withRows } from "./staging-table.ts";
 import type { KnownTable, KnownTables, NamedColumn } from "./tables.ts";
 import { Overtaken, rowsOf, TruncateRow, truncateTableName } from "./truncate-table.ts";
 import { inTransaction, type Writer } from "./writer.ts";
@@ -42,6 +44,10 @@ interface Copy {
   obstacle: string | null;
   /** The id of the last reading for which the table is prepared. */
   preparedId: string | null;
+  /** Set while the changes go to this table, because a reading has not brought all its rows yet. */
+  staging: StagingTable | null;
+  /** Whether the task has looked for a staging that an earlier task has begun. */
+  isChecked: boolean;
 }
 
 type Entry = { readonly change: TableChange; readonly copy: Copy };
@@ -51,6 +57,8 @@ const idleLookMs = 5000;
 export class Follower {
   readonly #options: FollowOptions;
   readonly #connector: string;
+  readonly #logger: SinkTaskContext["logger"];
+  readonly #selectsRows: boolean;
   readonly #tables: KnownTables;
   readonly #writer: Writer;
   readonly #watch: CopyWatch;
@@ -63,13 +71,15 @@ export class Follower {
   #lookedMs = performance.now();
 
   constructor(
-    context: CopyContext & { readonly connector: string },
+    context: CopyContext & Pick<SinkTaskContext, "config" | "connector" | "logger">,
     options: FollowOptions,
     tables: KnownTables,
     writer: Writer,
   ) {
     this.#options = options;
     this.#connector = context.connector;
+    this.#logger = context.logger;
+    this.#selectsRows = selectsRows(context.config);
     this.#tables = tables;
     this.#writer = writer;
     this.#watch = new CopyWatch(context);
@@ -86,9 +96,10 @@ export class Follower {
   async write(session: Session, given: readonly SinkRecord[]): Promise<void> {
     const records = given.filter((record) => !this.#done.has(record));
     const changes = await this.#watch.read(records);
-    this.#entries = new Map();
+    // Rows that were written before a failure may not be counted yet.
+    this.#entries = new Map(records.length < given.length ? this.#entries : []);
     if (this.isLookDue) {
-      for (const copy of this.#copies.values()) await this.#refresh(session, copy);
+      for (const copy of this.#copies.values()) await this.#again(() => this.#refresh(session, copy));
       this.#lookedMs = performance.now();
     }
     let rows: SinkRecord[] = [];
@@ -98,15 +109,22 @@ export class Follower {
       if (copy !== null) this.#entries.set(record, { change: change!, copy });
       if (change?.op !== "t" || (copy === null && record.value !== null)) rows.push(record);
       else if (copy !== null) {
-        await this.#again(() => this.#writeRows(session, rows));
+        await this.#writeAndCount(session, rows);
         for (const each of rows) this.#done.add(each);
         rows = [];
         await this.#again(() => this.#truncate(session, change, copy));
         this.#done.add(record);
       }
     }
-    await this.#again(() => this.#writeRows(session, rows));
+    await this.#writeAndCount(session, rows);
     await this.#watch.notices.store();
+  }
+
+  /** The row that a record becomes. During a resync it goes to the copy's staging table. */
+  rowOf(record: SinkRecord): Row | null {
+    const row = this.#options.rowOf(record);
+    const staging = this.#entries.get(record)?.copy.staging;
+    return row && staging ? { ...row, table: staging.table } : row;
   }
 
   /** Whether a refused record is skipped without a dead letter queue: the reading that repairs it lies behind it. */
@@ -190,6 +208,7 @@ export class Follower {
 
   forget(partitions: readonly TopicPartition[]): void {
     this.#watch.forget(partitions);
+    for (const copy of this.#copies.values()) copy.isChecked = false;
   }
 
   #copyOf(change: TableChange): Copy | null {
@@ -200,7 +219,17 @@ export class Follower {
     const table = unlessRefused(() => this.#options.copyOf(change));
     if (table === null) return null;
     const name = plainTable(table);
-    const fresh = { table, name, topic, source, shared: null, obstacle: null, preparedId: null };
+    const fresh = {
+      table,
+      name,
+      topic,
+      source,
+      shared: null,
+      obstacle: null,
+      preparedId: null,
+      staging: null,
+      isChecked: false,
+    };
     const copy = this.#copies.get(`${topic}\n${name}`) ?? fresh;
     this.#copies.set(`${topic}\n${name}`, copy);
     this.#routes.set(route, copy);
@@ -218,26 +247,96 @@ export class Follower {
     }
   }
 
-  /** Reads the copy's last truncate, if another task has changed it. */
-  async #refresh(session: Session, copy: Copy): Promise<void> {
-    const { dialect, followsTruncates, recreates } = this.#options;
-    const isNeeded = recreates || copy.shared !== null || this.#watch.partitionCountOf(copy.topic) > 1;
-    if (!followsTruncates || copy.obstacle !== null || !isNeeded) return;
-    if (await copy.shared?.isCurrent(session)) return;
+  /** Whether the order of one partition says everything, so that the last truncate is stored only for a staging. */
+  #isOrdered({ topic }: Copy): boolean {
+    return !this.#options.recreates && this.#watch.partitionCountOf(topic) === 1;
+  }
+
+  /** Reads the copy's last truncate if it has changed, and replaces the copy if a resync has brought all its rows. */
+  async #refresh(session: Session, copy: Copy, { wantsStaging = false } = {}): Promise<void> {
+    const { dialect, followsTruncates } = this.#options;
+    const isNeeded = wantsStaging || copy.shared !== null || !this.#isOrdered(copy);
+    if (!followsTruncates || copy.obstacle !== null || (!isNeeded && copy.isChecked)) return;
+    if (copy.isChecked && (await copy.shared?.isCurrent(session))) return;
     const former = copy.shared?.last ?? null;
     const shared =
       copy.shared ?? new TruncateRow(dialect, copy.table, [this.#connector, copy.topic, copy.name].join("\n"));
+    copy.isChecked = false;
     try {
-      await shared.load(session);
+      if (isNeeded || (await shared.isStaging(session))) {
+        await shared.load(session);
+        copy.shared = shared;
+      }
     } catch (error) {
       if (!(error instanceof DatabaseError) || error.refusal !== "statement" || copy.shared !== null) throw error;
-      copy.obstacle = `the sink cannot use the table ${truncateTableName} (${error.message}). Run ${shared.createStatement}, let the sink's user write to it, and restart the sink`;
-      return;
+      if (!this.#isOrdered(copy))
+        copy.obstacle = `the sink cannot use the table ${truncateTableName} (${error.message}). Run ${shared.createStatement}, let the sink's user write to it, and restart the sink`;
     }
-    copy.shared = shared;
-    if (shared.last === null) return;
-    this.#tables.forget();
-    if (!isSameTruncate(shared.last, former)) this.#watch.onEmptied(copy.topic, copy.source, shared.last, null);
+    if (shared.last !== null) {
+      this.#tables.forget();
+      if (!isSameTruncate(shared.last, former)) this.#watch.onEmptied(copy.topic, copy.source, shared.last, null);
+    }
+    await this.#followStaging(session, copy);
+    if (this.#isOrdered(copy) && copy.staging === null && !wantsStaging) copy.shared = null;
+    copy.isChecked = true;
+  }
+
+  /** Call this when the copy's last truncate was read. It makes the staging table and the notice agree with that. */
+  async #followStaging(session: Session, copy: Copy): Promise<void> {
+    const { shared, source: table, topic } = copy;
+    const last = shared?.last;
+    const staging = last?.staged ? this.#stagingOf(copy, last) : null;
+    if (copy.staging?.table.name !== staging?.table.name) await copy.staging?.drop(session);
+    copy.staging = staging;
+    // The notice is about the whole copy, so all tasks give it the same partition.
+    const place = { topic, partition: 0, table };
+    if (!shared || !last?.staged || !staging) return this.#watch.notices.withdraw(["reading"], place);
+    const { count, total } = last.staged;
+    if (total === null || count < total) return this.#watch.notices.awaitReading(place);
+    await this.#changingTables(session, async (holder) => {
+      await shared.replace(holder, this.#isOrdered(copy) ? null : { ...last, staged: undefined });
+      await staging.replaceCopy(session, holder);
+    });
+    await shared.load(session);
+    await this.#followStaging(session, copy);
+  }
+
+  #stagingOf({ name, table }: Copy, { resyncId }: Mark): StagingTable {
+    return new StagingTable(this.#options, table, [this.#connector, name, resyncId].join("\n"));
+  }
+
+  /** Runs `work` in a transaction of `holder`. In MySQL, a change of a table ends one, so that is another session. */
+  async #changingTables(session: Session, work: (holder: Session) => Promise<void>): Promise<void> {
+    const { dialect } = this.#options;
+    const holder = dialect.name === "MySQL" ? await dialect.connect("sink") : session;
+    try {
+      await inTransaction(holder, () => work(holder));
+    } finally {
+      if (holder !== session) await holder.close();
+    }
+  }
+
+  /** Counts the rows of the copy's staged resync that this batch has had. */
+  async #count(session: Session, copy: Copy): Promise<void> {
+    const rows = [...this.#entries.values()]
+      .filter((entry) => entry.copy === copy && entry.change.op === "r" && this.#done.has(entry.change.record))
+      .map(({ change }) => change);
+    if (rows.length === 0) return;
+    await this.#refresh(session, copy);
+    const { shared } = copy;
+    if (!shared?.last?.staged) return;
+    const { last } = shared;
+    const own = rows.filter(({ resyncId }) => resyncId === last.resyncId);
+    const staged = withRows(shared.last.staged, own, this.#watch.partitionCountOf(copy.topic));
+    await shared.replace(session, { ...last, staged });
+    await this.#refresh(session, copy);
+  }
+
+  async #writeAndCount(session: Session, rows: readonly SinkRecord[]): Promise<void> {
+    await this.#again(() => this.#writeRows(session, rows));
+    const staged = [...this.#copies.values()].filter(({ staging }) => staging !== null);
+    if (staged.length > 0) for (const each of rows) this.#done.add(each);
+    for (const copy of staged) await this.#again(() => this.#count(session, copy));
   }
 
   async #writeRows(session: Session, records: readonly SinkRecord[]): Promise<void> {
@@ -255,8 +354,9 @@ export class Follower {
       const entry = this.#entries.get(record);
       if (entry !== undefined) {
         const { change, copy } = entry;
-        if (!this.#watch.admits(change, copy.name, copy.shared?.last ?? null, this.#options.mode !== "insert"))
-          continue;
+        const last = copy.shared?.last ?? null;
+        if (last?.staged && change.resyncId === last.resyncId && isCounted(last.staged, change)) continue;
+        if (!this.#watch.admits(change, copy.name, last, this.#options.mode !== "insert")) continue;
         if (change.op !== "d" && this.#options.recreates) await this.#prepare(session, entry);
         if (change.op === "d" && this.#options.deletes === "unasked")
           this.#watch.onDeleteSkipped(change, "delete.enabled=true, or false if the copy is meant to keep them");
@@ -270,13 +370,18 @@ export class Follower {
       for (const row of rows) await row.lock(session);
     };
     await this.#watch.notices.store();
-    await this.#writer.write(session, kept, rows.length === 0 ? null : lock);
+    await this.#writer.write(session, kept, rows.length === 0 ? null : lock).catch(async (error: unknown) => {
+      // Another task may have dropped the staging table. The lock then asks for another attempt.
+      if (!isUnavailable(error) && [...copies].some(({ staging }) => staging)) await lock();
+      throw error;
+    });
     this.#watch.onApplied(applied);
   }
 
   async #truncate(session: Session, truncate: TableChange, copy: Copy): Promise<void> {
     const { deletes, dialect, followsTruncates, quoteNames, recreates } = this.#options;
-    await this.#refresh(session, copy);
+    const wantsStaging = announcesEnd(truncate.whole) && !this.#selectsRows;
+    await this.#refresh(session, copy, { wantsStaging });
     const obstacle = followsTruncates
       ? (copy.obstacle ?? this.#watch.obstacleTo(truncate, copy.name))
       : "set truncate.enabled=true on the sink";
@@ -288,17 +393,33 @@ export class Follower {
       const exists = (await session.columns(copy.table, quoted)) !== null;
       // The reading of an empty table has no row. The first one may come after a restart, or after a real truncate.
       const awaitsRow = recreates && truncate.resyncId !== null ? true : last?.awaitsRow;
+      const isStaged = wantsStaging && exists && (await this.#createStaging(session, truncate, copy));
+      const staged = isStaged ? { count: 0, total: null, offsets: {} } : undefined;
+      const next = isStaged || !this.#isOrdered(copy) ? { ...afterTruncate(truncate, last), awaitsRow, staged } : null;
       await inTransaction(session, async () => {
-        await shared?.replace(session, { ...afterTruncate(truncate, last), awaitsRow });
+        await shared?.replace(session, next);
+        if (isStaged) return;
         // Another task may have created the table until the row was locked.
         if (exists || (await session.columns(copy.table, quoted)) !== null) await session.run(`DELETE FROM ${quoted}`);
       });
       await shared?.load(session);
       copy.preparedId = null;
+      copy.isChecked = false;
       this.#watch.onEmptied(copy.topic, truncate.table, truncate, truncate.partition);
+      await this.#refresh(session, copy);
     } else if (!isSameTruncate(truncate, last)) return;
     const repaired: CopyFault[] = ["truncate", "refused", "order", "columns", "key", "emptied"];
     await this.#watch.onPassed(truncate, deletes === "followed" ? [...repaired, "deletes"] : repaired);
+  }
+
+  /** Resolves with whether the reading's rows can be collected beside the copy. */
+  async #createStaging(session: Session, truncate: TableChange, copy: Copy): Promise<boolean> {
+    const reason =
+      copy.shared === null
+        ? `the sink cannot use the table ${truncateTableName}`
+        : await this.#stagingOf(copy, truncate).create(session);
+    if (reason !== null) this.#logger.warn({ table: copy.name, reason }, "the copy is incomplete during its resync");
+    return reason === null;
   }
 
   /** Creates a table anew for the first row after the truncate of a reading. It is the first if the table is empty. */
@@ -309,24 +430,19 @@ export class Follower {
     const { dialect, quoteNames } = this.#options;
     const row = unlessRefused(() => this.#options.rowOf(change.record));
     if (row === null || this.#watch.obstacleTo(change, copy.name) !== null) return;
-    const quoted = quoteTable(copy.table, dialect, quoteNames);
+    const { table } = copy.staging ?? copy;
+    const quoted = quoteTable(table, dialect, quoteNames);
     const recreate = async (): Promise<void> => {
-      if ((await session.columns(copy.table, quoted)) === null || !(await isEmpty(session, dialect, quoted))) return;
+      if ((await session.columns(table, quoted)) === null || !(await isEmpty(session, dialect, quoted))) return;
       const create = await this.#tables.createStatement(session, quoted, copy.name, [row]);
       await session.run(`DROP TABLE ${quoted}`);
       await session.run(create);
     };
-    // In MySQL, a change of a table ends the transaction, so another session holds the lock.
-    const holder = dialect.name === "MySQL" ? await dialect.connect("sink") : session;
-    try {
-      await inTransaction(holder, async () => {
-        await (awaited === null ? shared?.lock(holder) : shared!.replace(holder, { ...awaited, awaitsRow: undefined }));
-        await recreate();
-      });
-    } finally {
-      if (holder !== session) await holder.close();
-    }
-    if (awaited !== null) await shared!.load(session);
+    await this.#changingTables(session, async (holder) => {
+      await (awaited === null ? shared?.lock(holder) : shared!.replace(holder, { ...awaited, awaitsRow: undefined }));
+      await recreate();
+    });
+    if (awaited !== null) await this.#refresh(session, copy);
     this.#tables.forget();
     copy.preparedId = change.resyncId;
   }

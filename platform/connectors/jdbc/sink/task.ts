@@ -52,6 +52,7 @@ export class JdbcSinkTask implements SinkTask {
     const writer = new Writer({
       ...plan,
       tables: this.#tables,
+      rowOf: (record) => this.#follower.rowOf(record),
       checkKey: (row, table, keys) => this.#follower.checkKey(row, table, keys),
       clearedColumns: (row, table, written) => this.#follower.clearedColumns(row, table, written),
       report: (refused) => this.#report(refused),

@@ -45,9 +45,19 @@ export class TruncateRow {
       });
     const insert = `INSERT INTO ${this.#quoted} (id, last_truncate) VALUES (${parameter(0)}, '')`;
     await session.run(`${insert} ${upsertEnd(["id"], [], false)}`, [this.id]);
-    const select = `SELECT last_truncate FROM ${this.#quoted} WHERE id = ${parameter(0)}`;
-    this.#text = String((await rowsOf(session, select, [this.id]))[0]![0]);
+    this.#text = await this.#read(session);
     this.last = parseTruncate(this.#text);
+  }
+
+  /** Whether the row says that a resync is being staged. Unlike `load`, this creates nothing. */
+  async isStaging(session: Session): Promise<boolean> {
+    if ((await session.columns(this.#table, this.#quoted)) === null) return false;
+    return parseTruncate(await this.#read(session))?.staged !== undefined;
+  }
+
+  async #read(session: Session): Promise<string> {
+    const select = `SELECT last_truncate FROM ${this.#quoted} WHERE id = ${this.#dialect.parameter(0)}`;
+    return String((await rowsOf(session, select, [this.id]))[0]?.[0] ?? "");
   }
 
   /** Whether the row is as it was read. In a transaction, this locks it. */
@@ -60,7 +70,7 @@ export class TruncateRow {
   }
 
   /** Call this in the transaction that empties the copy, and `load` after it. */
-  async replace(session: Session, next: LastTruncate): Promise<void> {
+  async replace(session: Session, next: LastTruncate | null): Promise<void> {
     if (!(await this.#swap(session, truncateText(next)))) throw new Overtaken();
   }
 
