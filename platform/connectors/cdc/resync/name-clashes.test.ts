@@ -22,3 +22,14 @@ test("names that differ by case clash in the automatic mode, and only those of t
   const losses = nameClashes(tables, tables.slice(3), naming, true);
   expect(losses.map(({ kind, table }) => `${kind} ${table}`)).toEqual(["doubtful s.Orders", "doubtful s.orders"]);
 });
+
+test("a loss names the table that shares its topic, and no strategy that would not help", () => {
+  const three = ["A_", "a_", "a "].map((name) => ({ namespace: "s", name }));
+  const saying = (text: RegExp) => ({ about: "name", text: expect.stringMatching(text) });
+  const sharing = saying(/^The tables s.a_ and s.a {2}share.*leave it out\.$/);
+  expect(nameClashes(three, three.slice(0, 1), naming, true).slice(0, 2)).toMatchObject([
+    saying(/^The topics of s.A_ and s.a_ differ.*leave it out\.$/),
+    sharing,
+  ]);
+  expect(nameClashes(three, three, { topicOf: naming.topicOf }, false)[0]).toMatchObject(sharing);
+});

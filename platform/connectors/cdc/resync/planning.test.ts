@@ -261,3 +261,48 @@ test.each([
   const sent = await lab.resyncs.withoutRefusedTruncates([truncate, change("a"), ofReading, truncate]);
   expect(sent.map(({ isOffsetOnly = false }) => isOffsetOnly)).toEqual([isWithheld, false, false, isWithheld]);
 });
+
+test.each([
+  { db: "s", table: "a" },
+  { db: "shop", schema: "s", table: "a" },
+])("the notice of a withheld TRUNCATE names the table of %j, and the reason", async (source) => {
+  const lab = await opened(compacted);
+  const lose = vi.spyOn(lab.notices, "lose");
+  await lab.resyncs.withoutRefusedTruncates([{ ...change("a"), value: { source }, isForEveryPartition: true }]);
+  const text = expect.stringContaining("of a still have its rows: the topic a is compacted");
+  expect(lose.mock.calls).toMatchObject([[{ table: "s.a", text }]]);
+});
+
+test("a new table is read at once, without a truncate if another new one shares its topic", async () => {
+  const lab = await opened(auto);
+  const joined = [idOf("c"), idOf("c", "t")];
+  lab.attach();
+  await lab.resyncs.report({ known: knownOf(1, [...joined, idOf("d")]), joined: [...joined, idOf("d")] });
+  await lab.poll();
+  const said = lab.said();
+  await lab.resyncs.report({ known: knownOf(1, joined) });
+  expect([lab.plan(), lab.runs.length, lab.said()]).toEqual([["s.c rows", "t.c rows", "s.d all"], 1, said]);
+});
+
+test("a table that returns may have stale rows, and lacks rows until its reading has ended", async () => {
+  const lab = await opened({}, knownOf(null));
+  const lose = vi.spyOn(lab.notices, "lose");
+  await lab.resyncs.report({ known: knownOf(1), joined: [a] });
+  await lab.resyncs.report({ joined: [a] });
+  expect(lab.resyncs.list()).toMatchObject([{ state: "waiting", rows: 0 }]);
+  lab.attach();
+  await lab.poll();
+  lab.runs[0]!.reading.hold();
+  expect(lose.mock.calls.map(([{ kind }]) => kind)).toEqual(["doubtful", "missing", "missing", "missing"]);
+  expect(lab.resyncs.list()).toMatchObject([{ state: "reading" }]);
+});
+
+test("a table stays known after its reading, and an unknown name is refused", async () => {
+  const lab = await opened();
+  lab.attach();
+  await lab.request("a");
+  lab.runs[0]!.end();
+  await lab.poll();
+  const message = "The connector reads no table z. Name one of these: s.a, s.b";
+  expect(await lab.request("z")).toEqual({ reason: "unknown", message });
+});
