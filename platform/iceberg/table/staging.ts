@@ -11,6 +11,7 @@ import {
   type Requirement,
   refOf,
   type Schema,
+  type SnapshotRef,
   type TableMetadata,
   TableProblem,
   type Update,
@@ -65,10 +66,10 @@ function stagedStateOf(stored: TableMetadata, use: TableUse): { schemaId: number
 export function withStaged(stored: TableMetadata, use: TableUse): TableMetadata {
   if (!hasStaged(stored, use)) return stored;
   const staging = stagingBranchOf(use);
-  const { [staging]: staged, ...refs } = stored.refs;
+  const { [staging]: staged, ...others } = stored.refs;
   const visible = refOf(stored, use.branch);
   const { properties, schemaId } = stagedStateOf(stored, use);
-  refs[use.branch] = { ...visible, ...staged! };
+  const refs: Record<string, SnapshotRef> = { ...others, [use.branch]: { ...visible, ...staged! } };
   if (visible !== undefined) refs[staging] = { type: "tag", "snapshot-id": visible["snapshot-id"] };
   return { ...stored, refs, "current-schema-id": schemaId, properties: { ...stored.properties, ...properties } };
 }

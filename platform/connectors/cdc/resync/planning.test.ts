@@ -63,7 +63,14 @@ async function opened(options: Partial<ResyncsOptions> = {}, known = knownOf(1))
   resyncs.open({ partition: {}, topicOf: ({ name }) => name, sampleTruncate: ({ name }) => change(name) });
   await resyncs.report({ known });
   return {
-    ...{ destinations, logger, notices, poll, queue, resyncs, runs, source },
+    destinations,
+    logger,
+    notices,
+    poll,
+    queue,
+    resyncs,
+    runs,
+    source,
     firstPoll: await poll(),
     attach: () => resyncs.attach(source),
     said: () => losses.map(({ about, needs }) => `${about}:${needs}`).join(),
