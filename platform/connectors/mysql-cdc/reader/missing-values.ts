@@ -12,6 +12,7 @@ import { ServerError } from "../protocol/errors.ts";
 import type { TableDefinition } from "../tables/definitions.ts";
 import { boundaryOf } from "../transactions/boundaries.ts";
 import type { RowFormat } from "../values/table-format.ts";
+import { yielding } from "./held-tables.ts";
 import { deniedNumbers } from "./problems.ts";
 import type { ServerFacts } from "./server-facts.ts";
 import type { Sessions } from "./sessions.ts";
@@ -94,7 +95,9 @@ async function presentRows(
       if (literals.includes(null)) continue;
       const conditions = definition.keyColumns.map((name, index) => `${quoteName(name)} = ${literals[index]}`);
       const sql = `SELECT ${columnList(definition)} FROM ${quoteTable(definition)} WHERE ${conditions.join(" AND ")} LOCK IN SHARE MODE`;
-      for await (const [row] of connection.rows(sql)) rows.set(need, format.fromText(row!));
+      await yielding(sessions, connection, definition, async () => {
+        for await (const [row] of connection.rows(sql)) rows.set(need, format.fromText(row!));
+      });
     }
   } catch (error) {
     // The table was dropped or altered since, or the user may not read it. The values then stay unknown.

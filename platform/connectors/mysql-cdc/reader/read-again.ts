@@ -21,7 +21,7 @@ import type { SchemaStore } from "./schema-store.ts";
 import { definitionChanged, rowBytes, type SnapshotOptions } from "./snapshot.ts";
 import { beginSnapshot, currentStart } from "./snapshot-lock.ts";
 import { tableRows } from "./snapshot-query.ts";
-import { type FoundTable, findTables, readDefinitions } from "./snapshot-schema.ts";
+import { type FoundTable, findTables, isMissing, readDefinitions } from "./snapshot-schema.ts";
 import type { SourceFields } from "./source-fields.ts";
 import { quoteTable } from "./sql-text.ts";
 
@@ -87,6 +87,8 @@ export async function readAgain(parts: ResyncParts, id: TableId, reading: TableR
   } catch (error) {
     if (error instanceof ServerError && error.number === definitionChanged)
       throw new RetriableError(`a table was altered while it was read again: ${error.message}`, { cause: error });
+    if (isMissing(error) && held.tables.length === 0)
+      throw new RetriableError(`a table was dropped while it was read again: ${(error as Error).message}`);
     throw explained(error, null);
   } finally {
     reading.signal.removeEventListener("abort", close);
@@ -117,10 +119,7 @@ async function read(
   const store = parts.scratchStore();
   if (found !== undefined) {
     // From this query on, nobody can alter the table, so the definition fits the rows.
-    await connection.query(`SELECT 1 FROM ${quoteTable(found)} LIMIT 0`).catch((cause: Error) => {
-      const isGone = cause instanceof ServerError && /doesn't exist|Unknown database/.test(cause.message);
-      throw isGone ? new RetriableError(`a table was dropped while it was read again: ${cause.message}`) : cause;
-    });
+    await connection.query(`SELECT 1 FROM ${quoteTable(found)} LIMIT 0`);
     held.tables.push(found);
     await readDefinitions(connection, [found], { facts, store, wantsDatabases: false });
   }

@@ -117,7 +117,7 @@ export class Run {
     // Without an origin, a binlog that was reset looks like one that was removed.
     if (error instanceof LogForked || (from !== null && originOf(from) === null)) this.#beginEpoch();
     // In the automatic mode each table is read afterwards, with a truncate record.
-    const hasRows = plan.snapshot?.hasRows ?? !resyncs.isAutomatic;
+    const hasRows = !resyncs.isAutomatic && plan.snapshot?.hasRows !== false;
     const snapshot = new Snapshot({ ...this.#parts.snapshotOptions(facts, store), followsGap: true });
     return snapshot.read(hasRows ? this.#rowsOf() : null);
   }
@@ -145,7 +145,9 @@ export class Run {
       connected();
       await sleep(systemTimers, this.#options.settings.get("snapshot.delay.ms"), this.#run.signal);
       const rows = plan.snapshot.hasRows ? this.#rowsOf() : null;
-      return { start: await this.#snapshot(facts, store, from).read(rows), offset: null };
+      const start = await this.#snapshot(facts, store, from).read(rows);
+      if (rows !== null && from?.snapshot === "INITIAL") await this.#parts.watch.onSnapshotRepeated(rows);
+      return { start, offset: null };
     }
     const start = from === null ? await currentStart(control, facts) : readOffset(from);
     if (await store.restore(start)) {

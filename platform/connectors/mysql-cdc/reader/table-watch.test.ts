@@ -1,6 +1,6 @@
 import type { Config } from "@blumfeld/connect";
 import { expect, test } from "vitest";
-import { type KnownTables, type Loss, type Resyncs, TableChoice } from "../../cdc/index.ts";
+import { type KnownTables, type Loss, NamePatterns, type Resyncs, TableChoice } from "../../cdc/index.ts";
 import { rowSettingsText } from "../../cdc/settings/row-settings-text.ts";
 import type { TableChange } from "../ddl/statements.ts";
 import { Catalog } from "../tables/catalog.ts";
@@ -67,7 +67,8 @@ function shop() {
   const reported: string[] = [];
   const watchWith = (settings: Config = {}): TableWatch => {
     const config = { "topic.prefix": "p", "table.include.list": "shop.[abc]", ...settings };
-    const resyncs: Pick<Resyncs, "known" | "report" | "rowSettings"> = {
+    const resyncs: Pick<Resyncs, "known" | "report" | "rowSettings" | "isAutomatic"> = {
+      isAutomatic: "blumfeld.resync.mode" in settings,
       rowSettings: rowSettingsText(config),
       known: <Shape>() => known as KnownTables<Shape> | null,
       async report({ joined = [], known: present, losses = [] }) {
@@ -174,6 +175,20 @@ test("the snapshot after a lost binlog finds the tables that were created and dr
   effectsIn(catalog, "CREATE TABLE a (id int)");
   await watch.begin(catalog.tables, { isSnapshot: true });
   expect(found()).toEqual([]);
+});
+
+test("after a repeated snapshot, the automatic mode reads its tables without a key again", async () => {
+  const { catalog, found, start } = shop();
+  for (const name of "bc") effectsIn(catalog, `CREATE TABLE ${name} (n int)`);
+  const keyed = { "message.key.columns": "shop.c:n" };
+  await (await start(keyed)).onSnapshotRepeated(NamePatterns.of(""));
+  const watch = await start({ ...keyed, "blumfeld.resync.mode": "auto" });
+  await watch.onSnapshotRepeated(NamePatterns.of("shop.a"));
+  expect(found()).toEqual([]);
+  for (const read of ["", "shop.b"]) {
+    await watch.onSnapshotRepeated(NamePatterns.of(read));
+    expect(found()).toEqual(["b: snapshot, truncate"]);
+  }
 });
 
 test("the end of a cascading key is a loss, also over a restart", async () => {

@@ -10,6 +10,7 @@ import {
   keyChanged,
   type Loss,
   logLost,
+  type NamePatterns,
   type Resyncs,
   settingChangeOf,
   settingLosses,
@@ -142,6 +143,21 @@ export class TableWatch {
       const formats = new RowFormats(valueModes(config, this.#connector === "mariadb"));
       return kept.map(([, definition]) => formats.of(definition).table);
     });
+  }
+
+  /**
+   * Call this after a snapshot of the tables in `read` that had begun before, for example until a migration came. The
+   * automatic mode then replaces the copies of tables without a key. In the other mode the task raises their notices.
+   */
+  async onSnapshotRepeated(read: NamePatterns): Promise<void> {
+    if (!this.#resyncs.isAutomatic) return;
+    const losses = [...this.#definitions]
+      .filter(([name]) => read.isEmpty || read.matches(name))
+      .filter(([, table]) => (this.#keys.chosenFor(idOf(table)) ?? table.keyColumns).length === 0)
+      .map(([name, table]) =>
+        staleRows(idOf(table), "snapshot", `${name} has no key, and its rows may have been sent twice.`, "doubtful"),
+      );
+    await this.#resyncs.report({ losses });
   }
 
   /** Reports that changes of all tables may be lost. */
