@@ -59,6 +59,15 @@ test.each([
   expect(await complaints({ ...server, log_bin: "OFF" })).toContain(enableLog);
 });
 
+test("the risk of locking many tables is announced", async () => {
+  const many = { TABLE_ROWS: Array.from({ length: 17 }, () => ["shop", "a", "1"]) };
+  const asRoot = { ...many, GRANTS: [["GRANT ALL PRIVILEGES ON *.* TO cdc"]] };
+  expect(await complaints({}, many)).toContain("locks 17 tables");
+  expect(await complaints(rds, asRoot)).toContain("locks 17 tables");
+  expect(await complaints({}, asRoot)).toBe("");
+  expect(await complaints({}, { ...many, "VERSION()": [["10.11.6-MariaDB"]] })).toBe("");
+});
+
 test("the provider's retention counts", async () => {
   expect(await complaints(rds, keptFor("24"))).toBe("");
   expect(await complaints(rds, keptFor(null))).toMatch(/for 0 hours.*rds_set_configuration/);

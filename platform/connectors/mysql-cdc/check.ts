@@ -11,6 +11,7 @@ import { idOf, isBuiltIn } from "./reader/schema-store.ts";
 import { learnFacts, type ServerFacts } from "./reader/server-facts.ts";
 import { findTables } from "./reader/snapshot-schema.ts";
 import { quoteTable } from "./reader/sql-text.ts";
+import { lockersMax } from "./reader/write-pause.ts";
 import type { TableName } from "./tables/definitions.ts";
 
 const connectTimeoutMs = 10_000;
@@ -52,7 +53,7 @@ export async function checkServer(
   const tables = (await findTables(connection)).filter((table) => choice.has(idOf(table)));
   const cascades = cascadeProblem(await findCascading(connection, facts, choice));
   const ofTables = [
-    ...(await checkRights(connection, tables)),
+    ...(await checkRights(connection, tables, facts, provider)),
     await checkKeys(connection, tables),
     ...(publishes ? [listing(tables.map(idOf))] : []),
     ...(cascades === null ? [] : [lacking("warning", "foreign keys", cascades, { nextStep: cascadeStep })]),
@@ -140,7 +141,12 @@ async function mayRead(connection: ServerConnection, tables: readonly TableName[
   }
 }
 
-async function checkRights(connection: ServerConnection, tables: readonly TableName[]): Promise<DatabaseFinding[]> {
+async function checkRights(
+  connection: ServerConnection,
+  tables: readonly TableName[],
+  { isMariadb }: ServerFacts,
+  provider: Provider | null,
+): Promise<DatabaseFinding[]> {
   const [[user]] = (await connection.query("SELECT CURRENT_USER()")) as [[string]];
   const account = user.replace(/^(.*)@(.*)$/, "'$1'@'$2'");
   const grants = (await connection.query("SHOW GRANTS")).map(([grant]) => grant!);
@@ -164,6 +170,18 @@ async function checkRights(connection: ServerConnection, tables: readonly TableN
         sql: [`GRANT RELOAD ON *.* TO ${account};`],
         nextStep: "MariaDB needs no lock; for MySQL, snapshot.locking.mode=none does without",
       }),
+    );
+  if (!isMariadb && tables.length > lockersMax && (!has(["RELOAD"]) || provider?.refusesServerLock))
+    findings.push(
+      lacking(
+        "warning",
+        "locks",
+        `the first snapshot locks ${tables.length} tables instead of the server; in that half second, a transaction that writes to several of them may fail with a deadlock`,
+        {
+          nextStep:
+            "Start at a quiet time, or set snapshot.locking.mode=none; except on RDS, granting RELOAD avoids it too",
+        },
+      ),
     );
   return findings;
 }

@@ -12,6 +12,8 @@ export interface Provider {
   /** Where the server's variables are set. */
   readonly settings: string;
   readonly enableLog: string;
+  /** Whether even a user with RELOAD may be unable to lock the whole server. */
+  readonly refusesServerLock?: boolean;
   /** Null if `seconds`, the server's own retention, applies. */
   keptLog(server: Server, seconds: number): Promise<DatabaseFinding | null>;
 }
@@ -25,6 +27,7 @@ const providers: readonly Provider[] = [
     settings: "the parameter group",
     enableLog:
       "Turn on automated backups; for Aurora, set binlog_format=ROW in the cluster's parameter group and reboot",
+    refusesServerLock: true,
     keptLog: keptLogOfRds,
   },
   {

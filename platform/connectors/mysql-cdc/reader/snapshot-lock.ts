@@ -42,17 +42,23 @@ export async function beginSnapshot(reader: ServerConnection, options: SnapshotL
     await reader.query(beginning);
     return start;
   }
-  const locker = options.locker ?? (await sessions.connect());
+  const opened: ServerConnection[] = [];
+  const open = async (): Promise<ServerConnection> => {
+    opened.push(await sessions.connect());
+    return opened.at(-1)!;
+  };
+  const locker = options.locker ?? (await open());
+  const connect = options.locker === null ? open : undefined;
   try {
     const { lockTimeoutMs, locksOnlyTables: prefersTables = false, tables } = options;
-    const pause = { timers: systemTimers, locker, other: reader, tables, prefersTables, lockTimeoutMs };
+    const pause = { timers: systemTimers, locker, connect, other: reader, tables, prefersTables, lockTimeoutMs };
     return await withWritesPaused(pause, async () => {
       await reader.query(beginning);
       return currentStart(reader, facts);
     });
   } finally {
     // Closing the connection releases its locks.
-    if (options.locker === null) sessions.end(locker);
+    for (const connection of opened) sessions.end(connection);
   }
 }
 

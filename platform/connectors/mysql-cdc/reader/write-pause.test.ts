@@ -43,6 +43,8 @@ async function steps(
   const pause = {
     timers: { after },
     locker: { query },
+    connect: async () =>
+      answers[0] === 1226 ? Promise.reject(new ServerError(answers.shift() as number, "", "")) : { query },
     other: { query: kill },
     tables,
     prefersTables: false,
@@ -69,6 +71,25 @@ test("a lock that the user may not take, as the server's on RDS, is not tried ag
 test("tables are not flushed during a long query, but between short ones", async () => {
   expect(await steps([], {}, () => ["report"])).toBe("1000 LOCK begun");
   expect(await steps([], {}, (sample) => [sample < 3 ? "a" : "b"])).toBe("FLUSH begun");
+});
+
+const tablesOf = (length: number) => ({
+  tables: Array.from({ length }, (_, at) => ({ database: "shop", name: `t${at}` })),
+});
+
+test("each table has a connection, so that no transaction is the victim of a deadlock", async () => {
+  expect(await steps([1045, "waits"], tablesOf(2))).toBe(
+    "FLUSH LOCK LOCK 500 KILL QUERY 7 UNLOCK 1000 LOCK LOCK begun",
+  );
+  expect(await steps([1045, 1226], tablesOf(2))).toBe("FLUSH LOCK begun");
+  expect(await steps([1045], { ...tablesOf(2), connect: undefined })).toBe("FLUSH LOCK begun");
+  expect(await steps([1045], { ...tablesOf(2), connect: () => Promise.reject(new Error("down")) })).toBe("FLUSH down");
+});
+
+test("tables share connections only if the server may not be locked", async () => {
+  expect(await steps([1205], tablesOf(16))).toBe(`FLUSH 1000 ${"LOCK ".repeat(16)}begun`);
+  expect(await steps([1205], tablesOf(17))).toBe("FLUSH 1000 FLUSH begun");
+  expect(await steps([1045], tablesOf(17))).toBe(`FLUSH ${"LOCK ".repeat(16)}begun`);
 });
 
 test("the lock is held for a second at most", async () => {

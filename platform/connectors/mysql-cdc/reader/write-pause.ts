@@ -9,11 +9,14 @@ import { deniedNumbers } from "./problems.ts";
 import { quoteTable } from "./sql-text.ts";
 
 type Connection = Pick<ServerConnection, "query">;
+type Request = readonly [locker: Connection, sql: string];
 
 export interface WritePause {
   readonly timers: Pick<Timers, "after">;
   /** Gets the lock. The caller releases it, also after a failure. */
   readonly locker: Connection;
+  /** Opens a further locker, which the caller closes. Without this, `locker` gets all locks. */
+  readonly connect?: (() => Promise<Connection>) | undefined;
   /** An idle connection of the same user, which ends the locker's wait. */
   readonly other: Connection;
   readonly tables: readonly TableName[];
@@ -23,6 +26,13 @@ export interface WritePause {
   readonly lockTimeoutMs: number;
 }
 
+/**
+ * A connection that holds one table and waits for another can deadlock with a transaction, and MySQL then fails the
+ * transaction. So up to this many tables get a connection each. More are locked only if the server may not be.
+ */
+export const lockersMax = 16;
+/** The numbers of MySQL's errors for too many connections. */
+const crowdedNumbers = new Set([1040, 1203, 1226]);
 const waitMsMax = 500;
 const holdMsMax = 1000;
 const retryMs = 1000;
@@ -41,18 +51,18 @@ export async function withWritesPaused<Result>(pause: WritePause, begin: () => P
 
 async function lock(pause: WritePause): Promise<void> {
   const { locker, lockTimeoutMs, prefersTables, tables, timers } = pause;
-  const names = tables.map((table) => `${quoteTable(table)} READ`).join(", ");
-  const lockTables = async () => tables.length === 0 || attempt(pause, `LOCK TABLES ${names}`);
-  const lockServer = async () => (await areQueriesShort(pause)) && attempt(pause, "FLUSH TABLES WITH READ LOCK");
+  const lockers = [locker];
+  const lockTables = () => attemptTables(pause, lockers);
+  const lockServer = async () =>
+    (await areQueriesShort(pause)) && attempt(pause, [[locker, "FLUSH TABLES WITH READ LOCK"]]);
   const ways = prefersTables ? [lockTables, lockServer] : [lockServer, lockTables];
-  // This limit holds if the worker stalls. It applies to each table anew, and cannot be shorter.
-  await locker.query("SET SESSION lock_wait_timeout=1");
   let attemptsLeft = Math.max(ways.length, Math.ceil(lockTimeoutMs / (waitMsMax + retryMs)));
   while (attemptsLeft-- > 0) {
     const way = ways.shift()!;
     try {
       if (await way()) return;
-      ways.push(way);
+      if (tables.length > lockersMax) ways.unshift(way);
+      else ways.push(way);
       await sleep(timers, retryMs);
     } catch (error) {
       if (!(error instanceof ServerError && deniedNumbers.has(error.number)) || ways.length === 0) throw error;
@@ -63,20 +73,43 @@ async function lock(pause: WritePause): Promise<void> {
   );
 }
 
-async function attempt({ locker, other, timers }: WritePause, sql: string): Promise<boolean> {
-  const [[id]] = (await locker.query("SELECT CONNECTION_ID()")) as [[string]];
-  const locking = locker.query(sql).then(
-    () => true,
-    (error: unknown) => {
-      if (error instanceof ServerError && busyNumbers.has(error.number)) return false;
-      throw error;
-    },
+/** Adds to `lockers` the connections that are missing, as far as the server allows. */
+async function attemptTables(pause: WritePause, lockers: Connection[]): Promise<boolean> {
+  const { connect, tables } = pause;
+  if (tables.length === 0) return true;
+  try {
+    while (connect !== undefined && lockers.length < Math.min(tables.length, lockersMax)) lockers.push(await connect());
+  } catch (error) {
+    if (!(error instanceof ServerError && crowdedNumbers.has(error.number))) throw error;
+  }
+  const requests = lockers.map((locker, index): Request => {
+    const own = tables.filter((_, at) => at % lockers.length === index);
+    return [locker, `LOCK TABLES ${own.map((table) => `${quoteTable(table)} READ`).join(", ")}`];
+  });
+  return attempt(pause, requests);
+}
+
+/** Gets all locks or none. */
+async function attempt({ other, timers }: WritePause, requests: readonly Request[]): Promise<boolean> {
+  const waitingIds = new Map<Connection, string>();
+  for (const [locker] of requests) {
+    // This limit holds if the worker stalls. It applies to each table anew, and cannot be shorter.
+    await locker.query("SET SESSION lock_wait_timeout=1");
+    waitingIds.set(locker, (await locker.query("SELECT CONNECTION_ID()"))[0]![0]!);
+  }
+  const locking = Promise.allSettled(
+    requests.map(([locker, sql]) => locker.query(sql).finally(() => waitingIds.delete(locker))),
   );
-  const isLocked = await within(timers, waitMsMax, locking);
-  if (isLocked !== timedOut) return isLocked;
-  await other.query(`KILL QUERY ${id}`);
-  // The lock may have been granted just before.
-  return locking;
+  await within(timers, waitMsMax, locking);
+  for (const id of waitingIds.values()) await other.query(`KILL QUERY ${id}`);
+  const outcomes = await locking;
+  const failures = outcomes.filter((outcome) => outcome.status === "rejected");
+  if (failures.length === 0) return true;
+  const granted = requests.filter((_, index) => outcomes[index]!.status === "fulfilled");
+  await Promise.all(granted.map(([locker]) => locker.query("UNLOCK TABLES")));
+  for (const { reason } of failures)
+    if (!(reason instanceof ServerError && busyNumbers.has(reason.number))) throw reason;
+  return false;
 }
 
 /**

@@ -38,12 +38,12 @@ export function testApplications(open: () => Promise<Shop>, isMariadb: boolean):
 
   test("writers do not wait for a long query because a snapshot begins", async () => {
     const shop = await open();
-    await shop.sql(...tableT);
+    await shop.sql(...tableT, "CREATE TABLE u (id int PRIMARY KEY)");
     const sql = "SELECT SLEEP(600) FROM t";
     const report = Promise.allSettled([shop.sql(sql)]);
     const running = `SELECT id FROM information_schema.PROCESSLIST WHERE info = '${sql}'`;
     const id = await eventually(async () => ((await shop.sql(running))[0] as { id: number }).id);
-    await using copy = await shop.copy("t").start();
+    await using copy = await shop.copy("[tu]").start();
     await shop.sql("UPDATE t SET zip = 5", `KILL QUERY ${id}`);
     await report;
     await equal(shop, copy);
