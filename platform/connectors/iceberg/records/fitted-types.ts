@@ -38,8 +38,7 @@ function numberTypes(present: number, texts: readonly string[]): string[] {
 }
 
 function primitiveTypes(type: string, schema: Schema | null, values: readonly unknown[]): string[] {
-  const isOfDecimals = schema === null ? values.every((value) => value instanceof Decimal) : isDecimal(schema);
-  const isNumber = isOfDecimals && /^(decimal|double)/.test(type);
+  const isNumber = schema !== null && isDecimal(schema) && /^(decimal|double)/.test(type);
   const isTime = type === "time" && meaningOf(schema)?.kind === "time";
   const holdsAll = (candidate: string): boolean =>
     !values.map(primitiveConverter(candidate, schema)).includes(undefined);
