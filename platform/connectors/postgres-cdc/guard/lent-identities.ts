@@ -31,8 +31,10 @@ export async function lendingSql(
 
 /** The tables that still have the identity, without those that need it for another publication. */
 export async function lentTables(session: Queries, publication: string): Promise<TableId[]> {
-  const notes = (await commentOf(session, publication)).matchAll(new RegExp(`${note} (\\d+)`, "g"));
-  const oids = Array.from(notes, ([, oid]) => oid);
+  const lines = (await commentOf(session, publication)).split("\n");
+  const oids = lines
+    .filter((line) => line.startsWith(note))
+    .map((line) => Number.parseInt(line.slice(note.length), 10));
   if (oids.length === 0) return [];
   return session.query<TableId>(
     `SELECT n.nspname AS namespace, c.relname AS name

@@ -11,7 +11,7 @@ import { preparePublication, tablesToPublish } from "./publishing.ts";
 const filtered = { "publication.autocreate.mode": "filtered" };
 const auto = { ...filtered, "blumfeld.resync.mode": "auto" };
 const guard = (mode: string) => ({ "blumfeld.publication.guard": mode });
-const t = table(10, "t");
+const t = table(10, "t", { file: 110 });
 
 /** A database whose table was captured, and has then left the publication. */
 async function left(settings: Config, more: Partial<CatalogTable> = {}, reason?: Refusal["reason"]) {
@@ -106,6 +106,18 @@ test.each([
     expect(tables.map(({ name }) => name).join(" ")).toBe(names);
   },
 );
+
+test("only chosen tables are added, and no partition whose table is published", async () => {
+  const others = [table(11, "keyless", { file: 111 }), table(12, "other"), table(13, "root", { kind: "p" })];
+  const database = new WatchedDatabase([], { ...filtered, "table.exclude.list": "s.other,s.root" });
+  database.publication = {};
+  database.unpublished = new Set([10, 11, 12]);
+  database.reasons.set(11, "identity");
+  await database.migrate(t, ...others, table(14, "part", { parent: 13 }));
+  await database.watch.publishNew();
+  expect(database.statements).toEqual([expect.stringContaining('"s"."t"')]);
+  expect(database.notices.text).toMatch(/does not capture s.keyless: .* s.keyless has no replica identity/);
+});
 
 const body = guardBody(180_000, "own");
 const creation = /CREATE EVENT TRIGGER/;

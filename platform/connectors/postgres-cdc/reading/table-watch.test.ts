@@ -4,7 +4,7 @@ import type { CatalogTable } from "../catalog/shapes.ts";
 import type { RelationMessage } from "../replication/pgoutput.ts";
 import { column, table, WatchedDatabase, watched } from "../test-support/watched-database.ts";
 
-const t = table(10, "t");
+const t = table(10, "t", { file: 110 });
 const u = table(20, "u");
 const root = table(30, "root", { kind: "p", file: 0 });
 const part = table(31, "part", { parent: 30, attachedXid: 5 });
@@ -74,6 +74,13 @@ describe("a check", () => {
     expect(await database.migrate(t, u, root)).toHaveLength(3);
   });
 
+  test("after a change of the schemas, reads each new table", async () => {
+    const database = new WatchedDatabase([], { "schema.exclude.list": "other" });
+    database.known = (await watched([])).known;
+    database.publication = allTables;
+    expect(await database.migrate(u)).toEqual(["u joined"]);
+  });
+
   test("after a change of the choice, misses no excluded table and reads each new one", async () => {
     const database = new WatchedDatabase([], { "table.exclude.list": "s.t" });
     database.known = (await watched([t])).known;
@@ -99,10 +106,19 @@ describe("a check", () => {
     }
   });
 
+  test("judges each partition by its own facts, and none of a table that is read anyway", async () => {
+    const attached = { ...part, wasAttached: true };
+    expect(await (await watched([])).migrate(root, attached)).toEqual(["root joined"]);
+    const database = await watched([t, root, sibling]);
+    expect(await database.migrate({ ...t, file: 111, wasTruncated: true }, root, attached, sibling)).toEqual([
+      "s.root attached",
+    ]);
+  });
+
   test("does not take a renamed table for a new one", async () => {
-    const database = await watched([t]);
+    const database = await watched([u, t], { "table.exclude.list": "s.u" });
     database.publication = allTables;
-    expect(await database.migrate({ ...t, name: "x" })).toContain("x joined");
+    expect(await database.migrate({ ...u, name: "x" }, t)).toContain("x joined");
   });
 
   test("notes from where on a table has no key", async () => {
@@ -194,19 +210,19 @@ describe("a table in the log", () => {
     expect(await announce(database, logged(part))).toEqual([]);
     expect(await announce(database, logged({ ...part, name: "x" }))).toEqual([]);
     expect(await announce(database, logged({ ...t, name: "x" }))).toEqual(["s.t other name"]);
-    database.isPlanned = true;
+    database.planned = "t";
     expect(await announce(database, logged({ ...t, name: "x" }))).toEqual([]);
   });
 
-  test.each([logged(u, "v id*"), logged({ ...u, name: "x" })])(
+  test.each([logged(root, "v id*"), logged({ ...root, name: "x" })])(
     "that is new is read if it was altered: %#",
     async (relation) => {
       const database = await watched([t], { "table.exclude.list": "s.x" });
       database.publication = allTables;
-      await database.migrate(t, u);
-      expect(await announce(database, logged(u))).toEqual([]);
-      expect(await announce(database, relation)).toEqual(["u joined"]);
-      expect(await announce(database, relation)).not.toContain("u joined");
+      await database.migrate(t, { ...root, columnCount: 2, columns: [column(4, "id"), column(5, "v")] });
+      expect(await announce(database, logged(root))).toEqual([]);
+      expect(await announce(database, relation)).toEqual(["root joined"]);
+      expect(await announce(database, relation)).not.toContain("root joined");
     },
   );
 
@@ -242,7 +258,7 @@ describe("a partition", () => {
     [30, 39, 50, true, []],
   ])("is gone if a later check has not found it: %#", async (oid, partOid, xid, isPlanned, reports) => {
     const database = await watched([t, root, part, sibling]);
-    database.isPlanned = isPlanned;
+    database.planned = isPlanned ? "root" : null;
     await database.watch.onPartition(oid, partOid, xid);
     expect(database.reports()).toEqual(reports);
   });

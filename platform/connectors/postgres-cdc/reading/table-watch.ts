@@ -172,12 +172,10 @@ export class TableWatch {
       try {
         await admit(this.#running, admission);
         isAdded = true;
-        if (admission.needs === "identity")
-          notices.set(
-            `identity of ${table}`,
-            `${table} has lost its replica identity, so the connector has set REPLICA IDENTITY FULL to keep it writable and captured.`,
-            [table],
-          );
+        if (admission.needs !== "identity") continue;
+        // The notice ends with the resync, because the copy is equal from then on.
+        const text = `${table} has lost its replica identity, so the connector has set REPLICA IDENTITY FULL to keep it writable, and reads it again.`;
+        notices.lose({ table, about: "identity", needs: "rows", kind: "missing", text });
       } catch (error) {
         // The status names the table as one that the publication lacks. The user may not own it, or it may be locked.
         logger.warn({ table, err: error }, "a table could not be added to the publication");

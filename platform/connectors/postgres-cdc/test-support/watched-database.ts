@@ -53,7 +53,8 @@ export class WatchedDatabase {
   /** Queries see the transactions before this one. */
   nextXid = 100;
   nowMs = 0;
-  isPlanned = false;
+  /** The name of the table that is about to be read. */
+  planned: string | null = null;
   known: KnownTables | null = null;
   checkCount = 0;
   onQuery: (sql: string) => void = () => {};
@@ -85,7 +86,7 @@ export class WatchedDatabase {
         rowSettings: "{}",
         isAutomatic: config["blumfeld.resync.mode"] === "auto",
         known: () => this.known,
-        isPlanned: () => this.isPlanned,
+        isPlanned: ({ name }: CatalogTable) => name === this.planned,
         report: async (findings: Findings) => this.#report(findings),
       },
     } as unknown as Running;
