@@ -65,6 +65,8 @@ function shop() {
     effectsIn(catalog, `CREATE TABLE ${name} (id int PRIMARY KEY, n int NOT NULL, d decimal(5))`);
   let known: KnownTables | null = null;
   const reported: string[] = [];
+  /** The kinds and texts of each report's losses. */
+  const reports: string[] = [];
   const watchWith = (settings: Config = {}): TableWatch => {
     const config = { "topic.prefix": "p", "table.include.list": "shop.[abc]", ...settings };
     const resyncs: Pick<Resyncs, "known" | "report" | "rowSettings" | "isAutomatic"> = {
@@ -73,6 +75,7 @@ function shop() {
       known: <Shape>() => known as KnownTables<Shape> | null,
       async report({ joined = [], known: present, losses = [] }) {
         known = present ?? known;
+        reports.push(losses.map(({ kind, text }) => `${kind}: ${text}`).join());
         reported.push(
           ...losses.map((loss) => `${loss.table.slice(5)}: ${loss.about}, ${loss.needs}`),
           ...joined.map(({ name }) => `${name}: joined`),
@@ -89,6 +92,7 @@ function shop() {
   return {
     catalog,
     watchWith,
+    reports,
     async start(settings: Config = {}, options = {}): Promise<TableWatch> {
       const watch = watchWith(settings);
       await watch.begin(catalog.tables, options);
@@ -108,6 +112,8 @@ const gone = "a: table, truncate";
 test.each<[string, string[], string, Config?]>([
   ["CREATE TABLE b (id int)", [], "a b"],
   ["ALTER TABLE a ADD m int", [], "a"],
+  ["CREATE TABLE b (m int, n int, PRIMARY KEY (m, n)); ALTER TABLE b ADD k int", [], "a b"],
+  ["ALTER IGNORE TABLE x RENAME TO b", ["b: ignore, truncate", "b: joined"], "a b"],
   ["ALTER TABLE x DROP n; ALTER TABLE x DROP PARTITION p; TRUNCATE a; DROP TABLE IF EXISTS b, x", [], "a"],
   ["DROP TABLE a; DROP TABLE IF EXISTS a", [gone], "-a"],
   ["DROP TABLE a; CREATE TABLE a (m int)", [gone], "a"],
@@ -134,6 +140,17 @@ test.each<[string, string[], string, Config?]>([
   expect([found(), known()]).toEqual([findings, tables]);
 });
 
+test.each([
+  ["DROP TABLE a", "missing: shop.a was dropped, but"],
+  ["ALTER TABLE a DROP PARTITION p", "has removed or added rows of shop.a"],
+  ["ALTER IGNORE TABLE a RENAME TO b", "doubtful: ALTER IGNORE TABLE may have deleted rows of shop.b"],
+  ["ALTER TABLE a DROP PRIMARY KEY, ADD PRIMARY KEY (n, id)", "from (id) to (n, id)"],
+])("%s says: %s", async (sql, text) => {
+  const { reports, run, start } = shop();
+  await run(await start(), `${sql}; ALTER TABLE x DROP n`);
+  expect(reports).toEqual(["", expect.stringContaining(text)]);
+});
+
 test("a rename names the new table in the loss of the old one", async () => {
   const connector = crashingConnector();
   await connector.run(["old"], [renamed("old", "new")]);
@@ -146,6 +163,7 @@ test("tables join and leave with the settings, but need no reading before a snap
   expect(watchWith().hasOtherChoice).toBe(false);
   await start();
   expect([watchWith().hasOtherChoice, watchWith(onlyX).hasOtherChoice]).toEqual([false, true]);
+  expect(watchWith({ "database.include.list": "shop" }).hasOtherChoice).toBe(true);
   await start(onlyX);
   expect([found(), known()]).toEqual([["x: joined"], "-a x"]);
   await start({}, { undefinedTables: [{ namespace: "shop", name: "b" }] });
@@ -178,7 +196,7 @@ test("the snapshot after a lost binlog finds the tables that were created and dr
 });
 
 test("after a repeated snapshot, the automatic mode reads its tables without a key again", async () => {
-  const { catalog, found, start } = shop();
+  const { catalog, found, reports, start } = shop();
   for (const name of "bc") effectsIn(catalog, `CREATE TABLE ${name} (n int)`);
   const keyed = { "message.key.columns": "shop.c:n" };
   await (await start(keyed)).onSnapshotRepeated(NamePatterns.of(""));
@@ -188,11 +206,12 @@ test("after a repeated snapshot, the automatic mode reads its tables without a k
   for (const read of ["", "shop.b"]) {
     await watch.onSnapshotRepeated(NamePatterns.of(read));
     expect(found()).toEqual(["b: snapshot, truncate"]);
+    expect(reports.at(-1)).toContain("doubtful: shop.b has no key");
   }
 });
 
 test("the end of a cascading key is a loss, also over a restart", async () => {
-  const { found, start, watchWith } = shop();
+  const { found, reports, start, watchWith } = shop();
   await watchWith().onCascades([], ["shop.a"]);
   await (await start()).onCascades(["shop.a"], ["shop.a"]);
   const watch = await start();
@@ -201,5 +220,7 @@ test("the end of a cascading key is a loss, also over a restart", async () => {
   await watch.onCascades([], ["shop.x"]);
   expect(found()).toEqual(["a: foreign key, truncate"]);
   await watch.onCascades([], ["shop.a"]);
+  expect(reports.at(-1)).toContain("doubtful: shop.a had a foreign key");
+  await watch.onCascades([], []);
   expect(found()).toEqual(["a: foreign key, truncate"]);
 });
