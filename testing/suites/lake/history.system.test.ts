@@ -76,9 +76,10 @@ async function untilEqual(sourceRows: number, copies = ["shop.orders", "replica"
       .toMatchObject([{ verdict: "equal", sourceRows }]);
 }
 
-/** The server's other processes still write for a moment after it was killed. */
+/** The server's other processes still write, and hold its port, for a moment after it was killed. */
 async function whileDown(work: () => unknown): Promise<void> {
   await database.kill();
+  await vi.waitFor(() => expect(sql("SELECT 1")).rejects.toThrow("ECONNREFUSED"), patience);
   await vi.waitFor(work, patience);
   await database.start();
 }
