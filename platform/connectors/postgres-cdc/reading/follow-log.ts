@@ -31,7 +31,7 @@ import { chosenTables, type Running } from "./running.ts";
 import { requireAllRows } from "./snapshot-guard.ts";
 import { readForSignal } from "./snapshots.ts";
 import type { TableWatch } from "./table-watch.ts";
-import { fetchUnchanged } from "./unchanged-values.ts";
+import { UnchangedValues } from "./unchanged-values.ts";
 import { UnseenCommits } from "./unseen-commits.ts";
 
 export interface Following {
@@ -66,6 +66,8 @@ export async function followLog(following: Following): Promise<void> {
   const marks = new LogMarks((timeMs) => {
     if (!snapshot.isRunning) running.onComplete(timeMs);
   });
+  const session = yieldingQueries({ ...running, timers: systemTimers });
+  const unchanged: UnchangedValues = new UnchangedValues({ ...running, session }, () => stream.upcoming());
   const changes = new ChangeStream({
     ...running,
     snapshot,
@@ -80,7 +82,7 @@ export async function followLog(following: Following): Promise<void> {
     completed: (relation) => watch.completed(relation),
     onPartition: (tableOid, partitionOid, xid) => watch.onPartition(tableOid, partitionOid, xid),
     onTruncate: (table, xid) => watch.onTruncate(table, xid),
-    fetch: (wanted) => fetchUnchanged(running, wanted),
+    fetch: (wanted) => unchanged.fetch(wanted),
     onSignal: (id, type, data) => answerSignal(running, snapshot, commits, { id, type, data }),
   });
   const stream = new ReplicationStream(replication, (bytes, start, lsn) => changes.onMessage(bytes, start, lsn));

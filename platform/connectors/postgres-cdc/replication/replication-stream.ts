@@ -5,7 +5,7 @@ import type { Socket } from "node:net";
 import { sleep } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
 import type { Client, Connection } from "pg";
-import { timeUsOf } from "./pgoutput.ts";
+import { decodeMessage, type Message, timeUsOf } from "./pgoutput.ts";
 
 /** Called for each message. If it returns a promise, the next message waits for that. The bytes are valid only during the call. */
 export type OnMessage = (bytes: Buffer, start: number, lsn: bigint) => Promise<void> | null;
@@ -58,6 +58,11 @@ export class ReplicationStream {
   /** How many bytes the server has sent on this connection. */
   get receivedBytes(): number {
     return (this.#connection.stream as Socket).bytesRead;
+  }
+
+  /** Decodes the messages that wait for the present one to be handled. They are still handed over in their turn. */
+  *upcoming(): Generator<Message> {
+    for (const chunk of this.#waiting) if (chunk[0] === xLogData) yield decodeMessage(chunk, headerLength);
   }
 
   /** Ends the stream with an error. `run` rejects with it. */
