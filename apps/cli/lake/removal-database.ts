@@ -9,6 +9,8 @@ import { databaseAt } from "../cdc/database-url.ts";
 import { databaseConnectors, slotOf, waysOf } from "./database-connectors.ts";
 import type { Inventory, Kept, Setup } from "./removal-plan.ts";
 
+type Config = Readonly<Record<string, string | undefined>>;
+
 export interface DatabaseFlags extends ConnectionFlags {
   readonly database?: string;
   readonly skipDatabase?: boolean;
@@ -50,7 +52,9 @@ export async function databaseRemoval(
   if (flags.database !== undefined) {
     const mode = isReadyMade ? "disabled" : "filtered";
     const names = { "slot.name": slot, "publication.name": publication, "publication.autocreate.mode": mode };
-    return { ...(await directRemoval(io, flags, prefix, names)), kept };
+    const removal = await directRemoval(io, flags, prefix, names);
+    if (config?.["connector.class"] === "PostgresCdc") checkSameDatabase(source, config, removal.sourceConfig);
+    return { ...removal, kept };
   }
   if (config !== undefined && config["connector.class"] !== "PostgresCdc") return nothing;
   if (config === undefined || flags.skipDatabase === true) {
@@ -61,6 +65,17 @@ export async function databaseRemoval(
   const call = (method: string) => worker.call(method, `${pathOf(source)}/traces`).catch(refuse);
   const { traces } = (await call("GET")) as SourceTraces;
   return { ...nothing, traces, kept, remove: () => call("DELETE") };
+}
+
+/** With another database's URL, the source would be deleted, and its slot would fill the disk unnoticed. */
+export function checkSameDatabase(source: string, own: Config, given: Config): void {
+  // The hosts may differ, because the worker may reach the server by another name.
+  const database = own["database.dbname"];
+  if (database === given["database.dbname"]) return;
+  throw new CliFailure(
+    plainText(`${source} reads the database ${database}, and --database names another, so nothing was removed`),
+    "correct the URL, or leave --database out",
+  );
 }
 
 async function directRemoval(io: CliIo, flags: DatabaseFlags, name: string, names: Record<string, string>) {

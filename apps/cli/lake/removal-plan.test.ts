@@ -2,6 +2,7 @@ import type { TableMetadata } from "@blumfeld/iceberg/format";
 import { expect, test } from "vitest";
 import { sinkOptions } from "./add.ts";
 import { databaseConnectors } from "./database-connectors.ts";
+import { checkSameDatabase } from "./removal-database.ts";
 import { type Inventory, type RemovalOptions, removalPlan, setupNamed } from "./removal-plan.ts";
 
 const options = (name: string) => sinkOptions(name, { interval: "1" });
@@ -107,4 +108,16 @@ test("a name must fit exactly one setup", () => {
   const both = { ...all, connectors: new Map([...all.connectors, ofTopic("shop", "shop")]) };
   expect(() => planOf("shop", both)).toThrow("fits several: lake-shop-source, lake-shop");
   expect(planOf("lake-shop-source", both).connectors).toHaveLength(2);
+});
+
+test("the topics of another source with the same prefix stay, although it is not known to have written them", () => {
+  const left = { ...all, connectors: new Map([connector("own", { "topic.prefix": "shop" })]) };
+  expect(planOf("shop", left, { tableTopics: ["shop.db.a"] }).topics).toEqual(["lake-shop-history"]);
+});
+
+test("--database must name the source's database", () => {
+  const check = (name: string) => () =>
+    checkSameDatabase("s", { "database.dbname": "shop" }, { "database.dbname": name });
+  expect(check("shop")).not.toThrow();
+  expect(check("postgres")).toThrow("s reads the database shop");
 });

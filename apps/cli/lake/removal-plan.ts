@@ -118,7 +118,9 @@ function topicsOf({ prefix, sinks, source }: Setup, inventory: Inventory, option
     if (!isOfPrefix && !named.includes(topic)) continue;
     const user = others.find(([, { config, topics }]) => {
       const listed = (config.topics ?? "").split(",").map((each) => each.trim());
-      return topics.includes(topic) || listed.includes(topic) || matchesTopic(config, topic);
+      // A worker may not track topics, so a source's prefix counts too.
+      const isWriter = "topic.prefix" in config && topic.startsWith(`${config["topic.prefix"]}.`);
+      return isWriter || topics.includes(topic) || listed.includes(topic) || matchesTopic(config, topic);
     });
     if (user !== undefined) reasons.set(topic, `the connector ${user[0]} uses it`);
     else if (isOfPrefix && !written.includes(topic)) reasons.set(topic, `${source} is not known to have written it`);

@@ -7,8 +7,8 @@ import { slotFacts } from "./reading/slot.ts";
 import { postgresTraces, removePostgresTraces } from "./traces.ts";
 
 export async function sourceTraces(given: Config, action: TraceAction): Promise<SourceTraces> {
-  // A publication that `blum lake add` has not named may be older than the connector, or have other readers.
-  const isOwn = publicationOf(given).startsWith("blum_lake_");
+  // A publication that `blum lake add` has not named for this source may be older than the connector, or have other readers.
+  const isOwn = publicationOf(given) === `blum_lake_${given["topic.prefix"]}`;
   const config = isOwn ? given : { ...given, "publication.autocreate.mode": "disabled" };
   if (action === "remove") return { traces: await removePostgresTraces(config), keptLog: null };
   return { traces: await postgresTraces(config), keptLog: await keptLogOf(config) };
