@@ -30,3 +30,13 @@ test("a second run for a topic keeps what was set, but not what the first run's 
 test.each([withFormerOfDatabase, withFormerOfTopic])("an empty value removes an option: %o", (withFormer) => {
   expect(withFormer({ transforms: "" }, { transforms: "mask" }, { transforms: "" })).toEqual({});
 });
+
+test("tables that were left out only because the publication lacked them are decided anew", () => {
+  const excluding = (list: string) => ({ "table.exclude.list": list });
+  const both = excluding("(?<unpublished>s\\.a|s\\.b)");
+  const one = excluding("(?<unpublished>s\\.a)");
+  expect(withFormerOfDatabase({}, both, {})).toEqual({});
+  expect(withFormerOfDatabase(one, both, {})).toEqual(one);
+  for (const own of [excluding("(?<unpublished>s\\.a),(secrets)"), { "table.include.list": "s.c" }])
+    expect(withFormerOfDatabase(one, own, {})).toEqual(own);
+});

@@ -9,14 +9,21 @@ const ofDatabaseRun =
 /** For a topic, these follow from its records and from the flags, also by being absent. */
 const ofTopicRun =
   /^(key|value)\.converter|^transforms\.column\.|catalog\.uri$|\.auto-create-props\.(history|blumfeld)\.|\.(upsert-mode|follow-source|json-types)-enabled$|\.default-(id-columns|partition-by)$/;
+/** The list with which the check has left out the tables that a ready publication lacked. It may have them now. */
+const ofUnpublished = /^\(\?<unpublished>(\\.|[\w|])*\)$/su;
 
 const without = (config: Config, isLeftOut: (name: string) => boolean): Config =>
   Object.fromEntries(Object.entries(config).filter(([name]) => name !== "name" && !isLeftOut(name)));
 
 /** `given`: the options of `--set` or `--set-source`. An empty one removes the option. */
 export function withFormerOfDatabase(planned: Config, former: Config, given: Config): Config {
-  const kept = without(former, (name) => name in given || (ofDatabaseRun.test(name) && name in planned));
-  return without({ ...planned, ...kept }, (name) => given[name] === "");
+  const isOfRun = (name: string): boolean =>
+    (ofDatabaseRun.test(name) && name in planned) || ofUnpublished.test(former[name]!);
+  const kept = without(former, (name) => name in given || isOfRun(name));
+  const all = { ...planned, ...kept };
+  // A connector takes only one of the two lists, and an earlier run may have named the tables.
+  const isNeedless = (name: string): boolean => Boolean(all["table.include.list"]) && ofUnpublished.test(all[name]!);
+  return without(all, (name) => given[name] === "" || isNeedless(name));
 }
 
 export function withFormerOfTopic(planned: Config, former: Config, given: Config): Config {

@@ -1,5 +1,6 @@
 // What differs on managed servers, as their providers' manuals describe it. They have no superuser and no ALTER SYSTEM.
 import type { Session } from "./base/database.ts";
+import { createGuardSql, isGuardRefused } from "./guard/withdrawal.ts";
 
 export interface Provider {
   /** The role of the provider's administrators, who may create event triggers. Its presence tells the provider. */
@@ -43,6 +44,20 @@ export async function standingOf(session: Pick<Session, "query">): Promise<Stand
     mayReplicate: [user.super, user.replicates, role(provider?.replicationRole)?.member].includes("t"),
     mayCreateTriggers: [user.super, role(provider?.adminRole)?.member].includes("t"),
   };
+}
+
+/** A provider's role does not have the same rights on all its servers, so the triggers are created and rolled back. */
+export async function acceptsGuard(session: Pick<Session, "query" | "version" | "pid">): Promise<boolean> {
+  await session.query("BEGIN");
+  try {
+    await session.query(createGuardSql(session.version, `trial ${session.pid}`));
+    return true;
+  } catch (error) {
+    if (isGuardRefused(error)) return false;
+    throw error;
+  } finally {
+    await session.query("ROLLBACK");
+  }
 }
 
 /** How to change a setting of the server that needs a restart. `managed`: what to set with a provider. */

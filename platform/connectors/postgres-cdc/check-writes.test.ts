@@ -2,7 +2,7 @@
 import { expect, test, vi } from "vitest";
 import { TableChoice } from "../cdc/index.ts";
 import type { TableFacts } from "./catalog/tables.ts";
-import { settingAdvice, standingOf } from "./check-providers.ts";
+import { acceptsGuard, settingAdvice, standingOf } from "./check-providers.ts";
 import { migrationFindings, readyFindings, refusalFindings } from "./check-writes.ts";
 
 const table = (name: string, identity = "d") => ({ namespace: "s", name, identity }) as TableFacts;
@@ -34,6 +34,7 @@ test("the tables that a ready publication lacks are left out, unless the user ha
   const tables = ["a+b", "c, ü", "aab"].map((name) => table(name));
   const { level, sourceOptions } = readyFindings("own", tables.slice(0, 2), false)[1]!;
   const choice = new TableChoice({ config: sourceOptions!, namespaceWord: "schema", isBuiltIn: () => false });
+  expect(sourceOptions!["table.exclude.list"]).toMatch(/^\(\?<unpublished>/);
   expect([level, ...tables.map((each) => choice.has(each))]).toEqual(["warning", false, false, true]);
 });
 
@@ -52,3 +53,15 @@ test.each([
     expect(JSON.stringify(settingAdvice(provider, "wal_level = logical", provider?.logical))).toContain(advice);
   },
 );
+
+test.each([
+  [null, true],
+  ["SQLSTATE 42501", false],
+  ["SQLSTATE 53100", "Error: SQLSTATE 53100"],
+])("the triggers are tried and rolled back: %s", async (failure, expected) => {
+  const query = vi.fn().mockImplementation(async (sql: string) => {
+    if (failure !== null && sql.includes("CREATE EVENT TRIGGER")) throw new Error(failure);
+  });
+  expect(await acceptsGuard({ query, version: 150_000, pid: "7" }).catch(String)).toBe(expected);
+  expect(query.mock.calls.flat()).toEqual(["BEGIN", expect.any(String), "ROLLBACK"]);
+});

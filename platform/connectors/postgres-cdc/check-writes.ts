@@ -66,5 +66,6 @@ export function readyFindings(name: string, unpublished: readonly TableFacts[], 
     nextStep: "If you need them, let the publication's owner add them, and run this again",
   });
   const patterns = unpublished.map((table) => tableText(table).replaceAll(/\W/gu, "\\$&"));
-  return [ready, { ...finding, sourceOptions: { "table.exclude.list": patterns.join(",") } }];
+  // The group's name tells the next run of `blum lake add` that this list is not the user's.
+  return [ready, { ...finding, sourceOptions: { "table.exclude.list": `(?<unpublished>${patterns.join("|")})` } }];
 }

@@ -12,7 +12,7 @@ import { type Publication, readPublication } from "./catalog/publication.ts";
 import { type Refusal, readRefusals } from "./catalog/refusals.ts";
 import { guardedTables } from "./catalog/row-security.ts";
 import { namesOf, TableCatalog, type TableFacts } from "./catalog/tables.ts";
-import { type Provider, type Standing, settingAdvice, standingOf } from "./check-providers.ts";
+import { acceptsGuard, type Provider, type Standing, settingAdvice, standingOf } from "./check-providers.ts";
 import { migrationFindings, readyFindings, refusalFindings } from "./check-writes.ts";
 import { guardModeOf } from "./guard/withdrawal.ts";
 
@@ -61,7 +61,8 @@ export const checkPostgres: DatabaseCheck = async (url, { publishes = false, sou
     ];
     if (!publishes) return [...common, ...(await checkOldRows(catalog, tables)), ...(await checkSlots(session))];
     const wanted = isOwn ? guardModeOf({ ...ownPublication, ...source }) : "off";
-    const mode = wanted === "trigger" && !standing.mayCreateTriggers ? "poll" : wanted;
+    const isRefused = wanted === "trigger" && !(standing.mayCreateTriggers && (await acceptsGuard(session)));
+    const mode = isRefused ? "poll" : wanted;
     const unpublished = chosen.filter((table) => !isSent(table));
     return [
       ...common,

@@ -105,3 +105,6 @@ export function createGuardSql(version: number, publication: string): string {
     `ALTER EVENT TRIGGER ${name}_end ENABLE ALWAYS`,
   ].join(";\n");
 }
+
+/** Whether the user lacks the privilege for event triggers, or the server is a standby or does not have them. */
+export const isGuardRefused = (error: unknown): boolean => /SQLSTATE (42501|25006|0A000)/.test(String(error));

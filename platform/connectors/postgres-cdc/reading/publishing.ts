@@ -17,6 +17,7 @@ import {
   guardBody,
   guardModeOf,
   guardNameOf,
+  isGuardRefused,
   withdrawalSql,
 } from "../guard/withdrawal.ts";
 import { lockWaitMsMax } from "./locks.ts";
@@ -94,9 +95,11 @@ async function prepareTrigger({ config, logger, session }: Running): Promise<voi
     await session.query(isWanted ? createGuardSql(session.version, publication) : dropGuardSql(publication));
     logger.info({ schema: name }, `the connector has ${isWanted ? "created" : "dropped"} its event triggers`);
   } catch (error) {
-    // The user lacks the privilege, or the server is a standby or does not have the feature.
-    if (!/SQLSTATE (42501|25006|0A000)/.test(String(error))) throw error;
-    logger.info({ err: error }, "the connector may not manage event triggers");
+    if (!isGuardRefused(error)) throw error;
+    logger.warn(
+      { err: error },
+      "the connector may not manage event triggers; without them, a table that loses its replica identity refuses updates and deletes until it has left the publication",
+    );
   }
 }
 

@@ -41,12 +41,12 @@ export async function noticeSetup(running: Running): Promise<void> {
   const logged = chosen.filter(({ isUnlogged }) => !isUnlogged);
   const unlogged = chosen.filter(({ isUnlogged }) => isUnlogged);
   const refusals = await readRefusals(session, publication.name);
-  const refusing = chosen
-    .filter(({ oid }) => publication.tables.has(oid))
-    .flatMap(({ oid }) => refusals.get(oid) ?? []);
+  const unwritable = chosen.filter(({ oid }) => publication.tables.has(oid) && refusals.has(oid));
+  // A refusal may name a partition, which has no copy of its own.
+  const refusing = unwritable.map(({ oid }) => refusals.get(oid)!);
   const setAbout = (subject: string, notice: TablesNotice | null): void =>
     notices.set(subject, notice?.text ?? null, notice?.tables);
-  notices.set("writes", writesNotice(publication, refusing), refusing.map(tableText));
+  notices.set("writes", writesNotice(publication, refusing), unwritable.map(tableText));
   setAbout("unpublished", unpublishedNotice(running, publication, all, logged, refusals));
   notices.set("partitions", partitionsNotice(running, publication, all, chosen));
   notices.set("operations", operationsNotice(running, publication));
