@@ -225,7 +225,8 @@ export class ChangeStreamFollower implements SourceTask {
   /** False if the deployment is known to lack what was read before. */
   async #isInHistory(): Promise<boolean> {
     const time = clusterTimeOf(this.#token ?? "");
-    if (time === null) return true;
+    // A source that only copies never moves its token, which therefore falls out of the oplog.
+    if (time === null || !this.#plan.isStreaming) return true;
     return (await isInOplog(this.#client, time)) ?? this.#hasLastEvent();
   }
 

@@ -12,10 +12,10 @@ const eventAt = (second: number): string => `${tokenAt(second)}2B042C0100`;
 const lost = "restored or replaced";
 
 /** Returns the first offset that a task stores after the time 5, or its failure. */
-async function outcome(faultOf: MongodbDouble["faultOf"], stored: Position = {}): Promise<string> {
+async function outcome(faultOf: MongodbDouble["faultOf"], stored: Position = {}, settings = {}): Promise<string> {
   await using server = await MongodbDouble.start();
   server.faultOf = faultOf;
-  const config = { "mongodb.connection.string": server.uri, "topic.prefix": "m" };
+  const config = { "mongodb.connection.string": server.uri, "topic.prefix": "m", ...settings };
   const offset = { resume_token: tokenAt(5), ...stored };
   await using source = await startSource(mongodbCdc, config, [{ partition: { server_id: "m" }, offset }]);
   try {
@@ -72,4 +72,10 @@ test.each([
 test("an event's own token is searched too, and an event of another scope is not", async () => {
   expect(await outcome(searched(batch()), { resume_token: eventAt(5) })).toContain(lost);
   expect(await outcome(searched(batch()), { [lastEventField]: `shop.$${eventAt(3)}` })).toBe("continues undefined");
+});
+
+test("a source that only copies needs no position in the oplog", async () => {
+  const cursor = { id: Long.ZERO, ns: "local.oplog.rs", firstBatch: [{ ts: new Timestamp({ t: 9, i: 1 }) }] };
+  const oplog = ({ find }: Document) => (find === "oplog.rs" ? { ok: 1, cursor } : null);
+  expect(await outcome(oplog, {}, { "snapshot.mode": "initial_only" })).toContain("continues");
 });
