@@ -185,6 +185,15 @@ describe("generated columns", () => {
     },
   );
 
+  test("arrive for a large transaction on a key of two columns", async () => {
+    await using shop = await openShop(`CREATE TABLE t (g text GENERATED ALWAYS AS (upper(part) || id::text) STORED,
+      id int, part text, PRIMARY KEY (part, id)); CREATE PUBLICATION own FOR TABLE t`);
+    await shop.copy.start();
+    await shop.sql("INSERT INTO t (id, part) SELECT i / 2, 'p' || i % 2 FROM generate_series(1, 2000) i");
+    await shop.equal();
+    expect([shop.copy.status, shop.copy.operations("t")]).toEqual([null, "c".repeat(2000)]);
+  });
+
   test("arrive through an older publication that does not send them", async () => {
     await using shop = await openShop(`${plain}; ${generated("STORED")}; ${full}; CREATE PUBLICATION own FOR TABLE t`);
     await shop.copy.start();
@@ -212,6 +221,25 @@ describe("a migration", () => {
       expect(shop.copy.operations("t")).toBe("rr");
     },
   );
+
+  test("passes the snapshot of a frozen worker", async () => {
+    await using shop = await openShop(
+      "CREATE TABLE u AS SELECT generate_series(1, 2000) AS id, repeat('x', 1000) AS note; ALTER TABLE u ADD PRIMARY KEY (id)",
+      { "max.queue.size": "200", "max.batch.size": "100" },
+    );
+    const login = ["-h", "127.0.0.1", "-p", String(server.port), "-U", "app", shop.name];
+    shop.copy.onPolled = () => {
+      if (shop.copy.of("u").length === 0) return;
+      shop.copy.onPolled = () => {};
+      // The connector runs in this process, which stands still until the statement has ended.
+      execFileSync(postgresqlProgram("psql"), ["-Xc", "SET lock_timeout = '60s'; ALTER TABLE u ADD v int", ...login], {
+        env: { ...process.env, PGPASSWORD: password },
+      });
+    };
+    await shop.copy.start();
+    await eventually(() => shop.sql("UPDATE u SET v = 1 WHERE id = 1"));
+    await shop.equal("u");
+  });
 
   test("passes a comparison that holds the table and waits for its partition", async () => {
     await using shop = await openShop(parted);
@@ -243,6 +271,10 @@ describe("the check", () => {
     expect(await problems()).toMatchObject([{ sql: [grant] }]);
     await administer(grant);
     expect(await problems()).toEqual([]);
+    // The imitated role may create no event trigger, whatever its name.
+    expect(await shop.check("master")).toContainEqual(
+      expect.objectContaining({ check: "migrations", level: "warning" }),
+    );
     await administer(`DROP ROLE master, ${roles}`);
   });
 

@@ -23,6 +23,7 @@ import { checkRowSecurity, holdTables, TableAltered } from "./snapshot-guard.ts"
 import { lacksColumns, momentOf, readOnly } from "./snapshots.ts";
 import type { TableWatch } from "./table-watch.ts";
 import type { UnseenCommits } from "./unseen-commits.ts";
+import { withWatchdog } from "./watchdog.ts";
 
 export interface ResyncParts {
   readonly running: Running;
@@ -102,22 +103,24 @@ async function read(parts: ResyncParts, id: TableId, reading: TableReading, sess
     const xid = group.at(-1)!.sourceOffset.txId;
     return typeof xid !== "number" || visible!.sees(xid);
   });
-  await waitForLogEnd(parts, outside, reading);
-  // Everything that was sent lies before this place, and each transaction that is still to come has it behind itself.
-  const lsn = end - 1n;
-  const at = source.at({ table: id, timeUs, snapshot: "incremental", txId, lsn, sequence: [lsn, lsn] });
-  const table = facts === null ? withoutColumns(id) : await catalog.describe(facts);
-  await reading.begin(records.ofReading(table, null, at), facts?.rowCount || null);
-  await readTables({
-    session,
-    catalog,
-    config,
-    formats: records.formats,
-    tables: facts === null ? [] : [facts],
-    signal: reading.signal,
-    onTable: async () => {},
-    onMissing: (name, columns) => notices.lose(lacksColumns(name, columns)),
-    onRow: ({ bytes, row, table: own }) => reading.add(records.ofReading(own, row, at), bytes * 2 + 1000),
+  await withWatchdog({ ...running, session }, async () => {
+    await waitForLogEnd(parts, outside, reading);
+    // Everything that was sent lies before this place, and each transaction that is still to come has it behind itself.
+    const lsn = end - 1n;
+    const at = source.at({ table: id, timeUs, snapshot: "incremental", txId, lsn, sequence: [lsn, lsn] });
+    const table = facts === null ? withoutColumns(id) : await catalog.describe(facts);
+    await reading.begin(records.ofReading(table, null, at), facts?.rowCount || null);
+    await readTables({
+      session,
+      catalog,
+      config,
+      formats: records.formats,
+      tables: facts === null ? [] : [facts],
+      signal: reading.signal,
+      onTable: async () => {},
+      onMissing: (name, columns) => notices.lose(lacksColumns(name, columns)),
+      onRow: ({ bytes, row, table: own }) => reading.add(records.ofReading(own, row, at), bytes * 2 + 1000),
+    });
   });
 }
 

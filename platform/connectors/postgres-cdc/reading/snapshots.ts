@@ -24,6 +24,7 @@ import type { CreatedSlot, SlotFacts } from "./slot.ts";
 import { readTables, type SnapshotRow } from "./snapshot.ts";
 import { checkRowSecurity, holdTables, locksAtOnce, TableAltered } from "./snapshot-guard.ts";
 import type { TableWatch } from "./table-watch.ts";
+import { withWatchdog } from "./watchdog.ts";
 
 export const readOnly = "BEGIN TRANSACTION ISOLATION LEVEL REPEATABLE READ, READ ONLY";
 const attemptsMax = 3;
@@ -239,7 +240,8 @@ async function readAll(
     };
     const rows = await watchingLocks(holder, async () => {
       if (locksAtOnce(running)) await holdTables(running, outside, tables);
-      const count = await readTables(reading);
+      const read = () => readTables(reading);
+      const count = await (holder.keepsLocks === true ? read() : withWatchdog(running, read));
       if (!signal.aborted) await session.query("COMMIT");
       return count;
     });
