@@ -7,7 +7,7 @@ import { type Login, logIn } from "../protocol/login.ts";
  * How long the server waits for the connector, in seconds. The connector stops reading while Kafka is slow, and by default the server would close the
  * connection after a minute.
  */
-const patienceSeconds = 86_400;
+export const patienceSeconds = 86_400;
 
 /** How long a connection that holds no lock waits for one. The default of MySQL is a year. */
 const lockWaitSecondsMax = 60;

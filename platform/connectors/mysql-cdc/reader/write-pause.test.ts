@@ -95,3 +95,17 @@ test("tables share connections only if the server may not be locked", async () =
 test("the lock is held for a second at most", async () => {
   expect(await steps([], {}, undefined, () => new Promise(() => {}))).toMatch(/^FLUSH 1000 the snapshot begins again/);
 });
+
+test("the server ends the lock of a silent worker, and the snapshot then does not count", async () => {
+  const seen: string[] = [];
+  const query = async (sql: string): Promise<string[][]> => {
+    if (sql === "SELECT 1") throw new Error("closed");
+    seen.push(...(/(?<= wait_timeout=)\d+|^FLUSH|^LOCK/.exec(sql) ?? []));
+    if (sql.startsWith("FLUSH")) throw new ServerError(1045, "", "refused");
+    return sql.startsWith("SHOW") ? [] : [["7"]];
+  };
+  expect(await steps([], { locker: { query } })).toBe("closed");
+  expect(seen.splice(0).join(" ")).toBe("2 FLUSH 86400 2 LOCK");
+  await steps([], { locker: { query }, connect: undefined });
+  expect(seen.join(" ")).toBe("FLUSH 86400 LOCK");
+});

@@ -6,6 +6,7 @@ import type { ServerConnection } from "../protocol/connection.ts";
 import { ServerError } from "../protocol/errors.ts";
 import type { TableName } from "../tables/definitions.ts";
 import { deniedNumbers } from "./problems.ts";
+import { patienceSeconds } from "./sessions.ts";
 import { quoteTable } from "./sql-text.ts";
 
 type Connection = Pick<ServerConnection, "query">;
@@ -15,7 +16,7 @@ export interface WritePause {
   readonly timers: Pick<Timers, "after">;
   /** Gets the lock. The caller releases it, also after a failure. */
   readonly locker: Connection;
-  /** Opens a further locker, which the caller closes. Without this, `locker` gets all locks. */
+  /** Opens a further locker, which the caller closes. Without this, `locker` gets all locks, and may keep them. */
   readonly connect?: (() => Promise<Connection>) | undefined;
   /** An idle connection of the same user, which ends the locker's wait. */
   readonly other: Connection;
@@ -35,6 +36,8 @@ export const lockersMax = 16;
 const crowdedNumbers = new Set([1040, 1203, 1226]);
 const waitMsMax = 500;
 const holdMsMax = 1000;
+/** The server closes a locker that is silent for this long, so that a frozen worker does not stop the writers. */
+const silentSecondsMax = 2;
 const retryMs = 1000;
 const samplesMax = 50;
 const sampleMs = 10;
@@ -43,15 +46,18 @@ const busyNumbers = new Set([1205, 1213, 1317]);
 
 /** Runs `begin` while nobody can write to the tables. */
 export async function withWritesPaused<Result>(pause: WritePause, begin: () => Promise<Result>): Promise<Result> {
-  await lock(pause);
+  const lockers = [pause.locker];
+  await lock(pause, lockers);
   const result = await within(pause.timers, holdMsMax, begin());
-  if (result !== timedOut) return result;
-  throw new RetriableError(`the snapshot begins again, because writers had waited for it for ${holdMsMax} ms`);
+  if (result === timedOut)
+    throw new RetriableError(`the snapshot begins again, because writers had waited for it for ${holdMsMax} ms`);
+  // This fails if the server has closed a locker, so that writers may have gone on too early.
+  await Promise.all(lockers.map((locker) => locker.query("SELECT 1")));
+  return result;
 }
 
-async function lock(pause: WritePause): Promise<void> {
+async function lock(pause: WritePause, lockers: Connection[]): Promise<void> {
   const { locker, lockTimeoutMs, prefersTables, tables, timers } = pause;
-  const lockers = [locker];
   const lockTables = () => attemptTables(pause, lockers);
   const lockServer = async () =>
     (await areQueriesShort(pause)) && attempt(pause, [[locker, "FLUSH TABLES WITH READ LOCK"]]);
@@ -90,13 +96,16 @@ async function attemptTables(pause: WritePause, lockers: Connection[]): Promise<
 }
 
 /** Gets all locks or none. */
-async function attempt({ other, timers }: WritePause, requests: readonly Request[]): Promise<boolean> {
+async function attempt({ connect, other, timers }: WritePause, requests: readonly Request[]): Promise<boolean> {
   const waitingIds = new Map<Connection, string>();
   for (const [locker] of requests) {
     // This limit holds if the worker stalls. It applies to each table anew, and cannot be shorter.
     await locker.query("SET SESSION lock_wait_timeout=1");
     waitingIds.set(locker, (await locker.query("SELECT CONNECTION_ID()"))[0]![0]!);
   }
+  const allowSilence = (seconds: number) =>
+    Promise.all(requests.map(([locker]) => locker.query(`SET SESSION wait_timeout=${seconds}`)));
+  if (connect !== undefined) await allowSilence(silentSecondsMax);
   const locking = Promise.allSettled(
     requests.map(([locker, sql]) => locker.query(sql).finally(() => waitingIds.delete(locker))),
   );
@@ -107,6 +116,7 @@ async function attempt({ other, timers }: WritePause, requests: readonly Request
   if (failures.length === 0) return true;
   const granted = requests.filter((_, index) => outcomes[index]!.status === "fulfilled");
   await Promise.all(granted.map(([locker]) => locker.query("UNLOCK TABLES")));
+  await allowSilence(patienceSeconds);
   for (const { reason } of failures)
     if (!(reason instanceof ServerError && busyNumbers.has(reason.number))) throw reason;
   return false;
