@@ -266,6 +266,7 @@ const runsOfStages: readonly LongRun[] = [
   })),
   { name: "released", folders: [], full: check("released"), seconds: 400 },
   { name: "released-3", folders: [], full: check("released --format 3"), seconds: 180 },
+  { name: "wagtail", folders: [], full: check("migrations --wagtail"), seconds: 180, isOnlyNightly: true },
   { name: "system", folders: [], full: "npm run --silent test:system", seconds: 1500, isOnlyNightly: true },
 ];
 

@@ -1,6 +1,7 @@
 // What a seed does to its database, in terms that each of the databases can carry out.
 
-export type Engine = "postgresql" | "mariadb" | "mongodb";
+export type SqlEngine = "postgresql" | "mariadb" | "mysql";
+export type Engine = SqlEngine | "mongodb";
 
 /** `large` is a string that PostgreSQL stores outside of its row, and leaves out of an update that does not change it. */
 export type ColumnType =
@@ -52,8 +53,8 @@ export type Change = { readonly table: string } & (
   | { readonly kind: "rename column"; readonly name: string; readonly newName: string }
   | { readonly kind: "retype"; readonly from: ColumnType; readonly column: Column }
   | { readonly kind: "set default" | "allow null"; readonly column: Column }
-  | { readonly kind: "change key"; readonly key: readonly string[] }
-  | { readonly kind: "truncate" | "drop" }
+  | { readonly kind: "change key" | "add key"; readonly key: readonly string[] }
+  | { readonly kind: "truncate" | "drop" | "drop key" }
   | { readonly kind: "rename"; readonly newName: string; readonly replaces: boolean }
   | { readonly kind: "add partition" | "drop partition" | "truncate partition"; readonly part: number }
   | { readonly kind: "attach partition"; readonly part: number; readonly rows: readonly Values[] }
@@ -69,6 +70,10 @@ export type Change = { readonly table: string } & (
 export type Harm = "none" | "migration" | "damage";
 
 export const tableNames = ["t1", "t2", "t3", "t4", "t5"];
+/** The application's own tables, which the random changes leave alone. That of the visits has no key. */
+export const accountsTable = "t0";
+export const visitsTable = "visits";
+export const accountCount = 400;
 
 export const isString = (type: ColumnType): boolean => type === "short" || type === "long" || type === "large";
 

@@ -3,6 +3,7 @@ import { sinkOptions } from "@blumfeld/cli/lake/add.ts";
 import { databaseConnectors, type PlannedConnector } from "@blumfeld/cli/lake/database-connectors.ts";
 import type { Config } from "@blumfeld/connect";
 import { databasePassword } from "../compat/connect/databases.ts";
+import { visitsTable } from "./changes.ts";
 import type { Row } from "./judge.ts";
 import type { Setup } from "./plan.ts";
 import { copiesDatabase, type Servers } from "./servers.ts";
@@ -24,42 +25,69 @@ export interface Parts {
   /** Of the database, and the beginning of the names of its topics, connectors and copies. */
   readonly name: string;
   readonly serverId: number;
+  /** Set if the lake's sinks do not use the worker's catalog directly. */
+  readonly catalogUrl: string | undefined;
 }
+
+export const commitIntervalMs = 1500;
 
 const converters = { "key.converter": "JsonConverter", "value.converter": "JsonConverter" };
 const tablesOf = ({ source }: Parts): string => `${source.namespace}\\.t\\d`;
 const topicsOf = (parts: Parts): string => `${parts.name}\\.${tablesOf(parts)}`;
 
-/** The source and the lake's sink are those of `blum lake add --database`. */
+/** The source and the lake's sinks are those of `blum lake add --database`. */
 function lakeConnectors(parts: Parts): PlannedConnector[] {
-  const { name, serverId, servers, setup, source } = parts;
+  const { catalogUrl, name, serverId, servers, setup, source } = parts;
+  const flags = {
+    interval: String(commitIntervalMs / 1000),
+    set: ["consumer.override.metadata.max.age.ms=2000", `iceberg.tables.index-dir=${servers.folder}`],
+    ...(catalogUrl !== undefined && { catalog: catalogUrl }),
+  };
   return databaseConnectors({
     url: source.url,
     name,
-    tables: `${tablesOf(parts)},${source.namespace}\\.${marksTable}`,
-    keyless: [],
+    tables: `${tablesOf(parts)},${source.namespace}\\.(${marksTable}|${visitsTable})`,
+    keyless: setup.hasVisits ? [{ namespace: source.namespace, name: visitsTable }] : [],
     bootstrap: servers.bootstrap,
-    sinkOptions: (connector) => sinkOptions(connector, { interval: "1.5" }),
+    sinkOptions: (connector) => sinkOptions(connector, flags),
     sourceOptions: {
       "blumfeld.resync.mode": setup.isAutomatic ? "auto" : "manual",
       "tombstones.on.delete": String(setup.hasTombstones),
       "topic.creation.default.partitions": String(setup.partitionCount),
       "topic.creation.default.replication.factor": "1",
       ...(setup.engine === "postgresql" && { "publication.autocreate.mode": setup.publication }),
-      ...(setup.engine === "mariadb" && { "database.server.id": String(serverId) }),
+      ...(setup.guardPolls && setup.publication === "filtered" && { "blumfeld.publication.guard": "poll" }),
+      // The accounts do not fit into these, so that a pause can stop their reading half way.
+      "max.queue.size": "32",
+      "max.batch.size": "16",
+      "snapshot.fetch.size": "16",
+      "retriable.restart.connector.wait.ms": "500",
+      ...(["mariadb", "mysql"].includes(setup.engine) && { "database.server.id": String(serverId) }),
     },
   });
 }
 
 export const sourceConnector = (parts: Parts): PlannedConnector => lakeConnectors(parts)[0]!;
 
+/** The sink of the table without a key, if the seed has one. */
+export const changesSinks = (parts: Parts): PlannedConnector[] => lakeConnectors(parts).slice(2);
+
+/** A table that does not exist has no rows. */
+export async function lakeRowsOf(servers: Servers, namespace: string, table: string, columns = "*"): Promise<Row[]> {
+  // DuckDB would remember that the namespace does not exist yet.
+  const { status } = await fetch(`${servers.catalogUrl}/v1/namespaces/${namespace}/tables/${table}`, {
+    method: "HEAD",
+  });
+  if (status === 404) return [];
+  const rows = `SELECT ${columns} FROM blum.${namespace}.${table}`;
+  const found = await servers.askDuckdb(`SELECT to_json(texts) FROM (SELECT COLUMNS(*)::VARCHAR FROM (${rows})) texts`);
+  return found.map(([text]) => JSON.parse(text as string) as Row);
+}
+
 export function lakeCopy(parts: Parts): Copy {
-  const { name, servers } = parts;
+  const { name, servers, setup } = parts;
   const { config, name: connector } = lakeConnectors(parts)[1]!;
-  const own = {
-    "topics.regex": topicsOf(parts),
-    "consumer.override.metadata.max.age.ms": "2000",
-    "iceberg.tables.index-dir": servers.folder,
+  const filter = {
     // A tombstone has no field that could name its table.
     transforms: `tombstones,${config.transforms}`,
     "transforms.tombstones.type": "Filter",
@@ -69,14 +97,8 @@ export function lakeCopy(parts: Parts): Copy {
   };
   return {
     title: "the lake",
-    sink: { name: connector, config: { ...config, ...own } },
-    async rowsOf(table) {
-      const sql = `SELECT to_json(texts) FROM (SELECT COLUMNS(*)::VARCHAR FROM blum.${name}.${table}) texts`;
-      const found = await servers
-        .askDuckdb(sql)
-        .catch((error: Error) => (/Catalog Error.*does not exist/.test(error.message) ? [] : Promise.reject(error)));
-      return found.map(([text]) => JSON.parse(text as string) as Row);
-    },
+    sink: { name: connector, config: { ...config, ...(setup.hasTombstones && filter) } },
+    rowsOf: (table) => lakeRowsOf(servers, name, table),
   };
 }
 

@@ -46,5 +46,5 @@ test("a seed decides its plan, and the plans have every kind of step and change"
     rounds.map(({ steps }) => steps.filter(({ kind }) => kind === "kill").length),
   );
   expect(new Set(kills.map(String))).toEqual(new Set(["1,0"]));
-  expect(new Set(JSON.stringify(plans).match(/"kind":"[^"]+"/g)).size).toBe(28);
+  expect(new Set(JSON.stringify(plans).match(/"kind":"[^"]+"/g)).size).toBe(33);
 });

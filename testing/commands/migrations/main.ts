@@ -1,5 +1,6 @@
 // Real databases get random DDL and DML while their worker is killed and their topics change. The exit code is 0 only if
 // each copy is equal to its table or has a notice that names it, and is equal without a notice after `blum resync`.
+// Capture must also do no harm to an application that writes all the time, or to a reader of the copies.
 import { pathToFileURL } from "node:url";
 import { readCommandLine, refuseCommandLine, wholeNumberOption } from "../../support/command-line.ts";
 import { Bundles } from "../exactly-once/processes.ts";
@@ -10,16 +11,18 @@ const usage = `npm run check -- migrations
   --seeds N     runs so many seeds (default 12)
   --only N,…    runs these seeds
   --search      adds an index of Elasticsearch to the copies of some seeds
-  --jobs N      runs so many workers at the same time, each with up to 20 seeds (default 2)
+  --jobs N      runs so many workers at the same time, each with up to 8 seeds (default 2)
+  --wagtail     alone: applies the real migrations of Wagtail, from PyPI, in place of random ones
 
-It runs the build in dist, and needs PostgreSQL, MariaDB, MongoDB and DuckDB, which it installs as the system tests do.
+It runs the build in dist, and needs PostgreSQL, MariaDB, MySQL, MongoDB and DuckDB, which it installs.
 `;
 
 const usualSeedCount = 12;
 
 const text = { type: "string" } as const;
+const flag = { type: "boolean" } as const;
 const { values } = readCommandLine(usage, {
-  options: { seed: text, seeds: text, only: text, jobs: text, search: { type: "boolean", default: false } },
+  options: { seed: text, seeds: text, only: text, jobs: text, search: flag, wagtail: flag },
 });
 const seedOption = (name: string, given: string | undefined) => wholeNumberOption(usage, name, given, 0, 2 ** 31 - 1);
 const givenSeed = seedOption("seed", values.seed);
@@ -27,14 +30,21 @@ const givenCount = wholeNumberOption(usage, "seeds", values.seeds, 1);
 const jobs = wholeNumberOption(usage, "jobs", values.jobs, 1, 4) ?? 2;
 if (values.only !== undefined && (givenSeed ?? givenCount) !== undefined)
   refuseCommandLine(usage, "--only names all seeds, so it cannot be combined with --seed or --seeds.");
+if (values.wagtail && Object.keys(values).length > 1) refuseCommandLine(usage, "--wagtail takes no other option.");
 const firstSeed = givenSeed ?? freshSeed();
 const seeds =
   values.only?.split(",").map((each) => seedOption("only", each)!) ??
   Array.from({ length: givenCount ?? (givenSeed === undefined ? usualSeedCount : 1) }, (_, at) => firstSeed + at);
 
 // The sources would take ten seconds to load.
-const entry = "migrations/run-batches";
+const entry = values.wagtail ? "migrations/wagtail" : "migrations/run-batches";
 const bundles = await Bundles.create([entry], { keepsModuleUrls: true });
 process.once("exit", () => bundles.remove());
-const { runBatches }: typeof import("./run-batches.ts") = await import(pathToFileURL(bundles.file(entry)).href);
-if (!(await runBatches([...new Set(seeds)], jobs, values.search))) process.exitCode = 1;
+const url = pathToFileURL(bundles.file(entry)).href;
+if (values.wagtail) {
+  const { runWagtail }: typeof import("./wagtail.ts") = await import(url);
+  if (!(await runWagtail())) process.exitCode = 1;
+} else {
+  const { runBatches }: typeof import("./run-batches.ts") = await import(url);
+  if (!(await runBatches([...new Set(seeds)], jobs, values.search === true))) process.exitCode = 1;
+}

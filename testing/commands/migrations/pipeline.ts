@@ -16,6 +16,8 @@ const waitMsMax = 90_000;
 /** The worker starts a failed task again, ten times. One that is still failed after this long has used them up. */
 const failedMsMax = 15_000;
 const pollMs = 750;
+/** A reading of the accounts takes only a fraction of a second. */
+const readingPollMs = 15;
 
 export interface PipelineParts {
   readonly worker: SharedWorker;
@@ -23,6 +25,8 @@ export interface PipelineParts {
   readonly topics: Topics;
   readonly sourceConnector: PlannedConnector;
   readonly sinks: readonly PlannedConnector[];
+  /** These read none of the migrated tables. */
+  readonly otherSinks: readonly PlannedConnector[];
   readonly trace: Trace;
 }
 
@@ -33,13 +37,13 @@ export class Pipeline implements AsyncDisposable {
 
   constructor(parts: PipelineParts) {
     this.#parts = parts;
-    this.#names = [parts.sourceConnector, ...parts.sinks].map(({ name }) => name);
+    this.#names = [parts.sourceConnector, ...parts.sinks, ...parts.otherSinks].map(({ name }) => name);
   }
 
   async create(): Promise<void> {
-    const { sinks, sourceConnector, worker } = this.#parts;
-    for (const { name } of sinks) worker.addSink(name);
-    for (const { config, name } of [sourceConnector, ...sinks])
+    const { otherSinks, sinks, sourceConnector, worker } = this.#parts;
+    for (const { name } of [...sinks, ...otherSinks]) worker.addSink(name);
+    for (const { config, name } of [sourceConnector, ...sinks, ...otherSinks])
       await this.#call("PUT", `${pathOf(name)}/config`, config);
   }
 
@@ -48,7 +52,7 @@ export class Pipeline implements AsyncDisposable {
     trace(`${how} the sinks`);
     for (const { name } of sinks) await this.#call("PUT", `${pathOf(name)}/${how}`);
     if (how === "resume") return;
-    await this.#until(async () => {
+    await this.until(async () => {
       for (const { name } of sinks)
         if ((await this.#statusOf(name)).tasks.some(({ state }) => state !== "PAUSED"))
           return `${name} does not ${how}`;
@@ -56,19 +60,40 @@ export class Pipeline implements AsyncDisposable {
     });
   }
 
+  async setSource(how: "pause" | "resume"): Promise<void> {
+    this.#parts.trace(`${how} the source`);
+    await this.#call("PUT", `${pathOf(this.#parts.sourceConnector.name)}/${how}`);
+  }
+
+  /** Pauses the source as soon as it reads the table again. Resolves with whether that was before the reading's end. */
+  async pauseInResync(table: string): Promise<boolean> {
+    const open = async () =>
+      (await this.#resyncs()).find((each) => each.table.endsWith(`.${table}`) && /waiting|reading/.test(each.state));
+    await this.mustResync(table);
+    await this.until(async () => ((await open())?.rows === 0 ? `${table} is not read` : null), readingPollMs);
+    await this.setSource("pause");
+    return (await open()) !== undefined;
+  }
+
+  async restartTask(connector: string): Promise<void> {
+    await this.#call("POST", `${pathOf(connector)}/tasks/0/restart`);
+  }
+
   /** Waits until the topics have all changes that the database has now. */
   async untilSourceHasRead(): Promise<void> {
     const { source, topics } = this.#parts;
     const text = `mark ${++this.#markCount}.`;
     await source.mark(text);
-    await this.#until(async () => ((await topics.hasMark(text)) ? null : "the source does not reach the log's end"));
+    await this.until(async () => ((await topics.hasMark(text)) ? null : "the source does not reach the log's end"));
+    // The first mark may be a row of the snapshot, which then has further tables to read.
+    if (this.#markCount === 1) await this.untilSourceHasRead();
   }
 
   /** Waits until no table is being read, and the sinks have all records. Returns a text that changes with the topics. */
   async untilAtRest(): Promise<string> {
     const { sinks, topics } = this.#parts;
     let state = "";
-    await this.#until(async () => {
+    await this.until(async () => {
       const resyncs = await this.#resyncs();
       const open = resyncs.find((each) => each.state === "waiting" || each.state === "reading");
       if (open !== undefined) return `the reading of ${open.table} does not end`;
@@ -84,7 +109,7 @@ export class Pipeline implements AsyncDisposable {
 
   /** By the connector's name. Throws if a task has failed for good. */
   async notices(): Promise<Map<string, readonly ShownNotice[]>> {
-    await this.#until(async () => (await this.#failures()).at(0) ?? null);
+    await this.until(async () => (await this.#failures()).at(0) ?? null);
     const statuses = await Promise.all(this.#names.map((name) => this.#statusOf(name)));
     return new Map(statuses.map(({ name, notices = [] }) => [name, notices]));
   }
@@ -107,7 +132,7 @@ export class Pipeline implements AsyncDisposable {
 
   /** Like `resync`, but tries again as long as the refusal says so. */
   async mustResync(table: string): Promise<void> {
-    await this.#until(async () => {
+    await this.until(async () => {
       const error = await this.resync(table);
       if (error === null || /try again/i.test(error)) return error;
       throw new Error(`blum resync refuses ${table}: ${error}`);
@@ -135,7 +160,7 @@ export class Pipeline implements AsyncDisposable {
   /** The worker refuses requests during a rebalance, and does not know a status or a task at once. */
   async #call(method: string, path: string, body?: unknown): Promise<unknown> {
     let result: unknown;
-    await this.#until(async () => {
+    await this.until(async () => {
       try {
         result = await this.#parts.worker.client.call(method, path, body);
         return null;
@@ -148,20 +173,21 @@ export class Pipeline implements AsyncDisposable {
   }
 
   /** `obstacleOf` returns what is still in the way, or null. */
-  async #until(obstacleOf: () => Promise<string | null>): Promise<void> {
-    for (let waitedMs = 0; ; waitedMs += pollMs) {
+  async until(obstacleOf: () => Promise<string | null>, pauseMs = pollMs): Promise<void> {
+    for (let waitedMs = 0; ; waitedMs += pauseMs) {
       const obstacle = await obstacleOf();
       if (obstacle === null) return;
       const failures = waitedMs % failedMsMax === 0 && waitedMs > 0 ? await this.#failures() : [];
       if (failures.length > 0 || waitedMs >= waitMsMax)
         throw new Error([...new Set([obstacle, ...failures])].join("\n    "));
-      await delay(pollMs);
+      await delay(pauseMs);
     }
   }
 
   /** The other seeds of the worker go on, and should not share it with connectors that have nothing more to do. */
   async [Symbol.asyncDispose](): Promise<void> {
     for (const name of this.#names) await this.#call("DELETE", pathOf(name));
-    await this.#parts.topics.deleteAll();
+    // A sink that is still stopping would retry its last commit for a minute, and hold up the worker's other seeds.
+    this.#parts.worker.atEnd(() => this.#parts.topics.deleteAll());
   }
 }

@@ -1,9 +1,21 @@
 // Turns a seed into a plan: the pipeline, and what happens to its database, its topics and its worker. Does no I/O.
 import { seededRandom } from "@blumfeld/core/base";
 import type { Change, Engine, Harm } from "./changes.ts";
+import type { Fork } from "./forking-server.ts";
 import { type Dice, pick, RandomTables, type TableRules } from "./random-tables.ts";
+import type { HeldPart } from "./slow-catalog.ts";
 
 export interface Setup extends TableRules {
+  /** PostgreSQL 18 in place of Debian's. */
+  readonly isNewest: boolean;
+  /** Such a seed has a database server of its own. */
+  readonly forks: boolean;
+  /** Such a seed needs a worker that soon gives up a task which does not stop. */
+  readonly stopsInCommit: boolean;
+  readonly hasSqlJob: boolean;
+  readonly hasVisits: boolean;
+  /** Whether PostgreSQL's connector does without event triggers, as it must for a user with few permissions. */
+  readonly guardPolls: boolean;
   readonly isExactlyOnce: boolean;
   /** Of a new topic. */
   readonly partitionCount: number;
@@ -11,7 +23,7 @@ export interface Setup extends TableRules {
   readonly publication: "filtered" | "all_tables";
   readonly jdbc: {
     readonly sink: "JdbcSink" | "DebeziumJdbcSink";
-    readonly engine: Exclude<Engine, "mongodb">;
+    readonly engine: "postgresql" | "mariadb";
     readonly taskCount: number;
   };
 }
@@ -21,7 +33,14 @@ export type TopicEvent = { readonly table: string } & (
   | { readonly kind: "delete records" }
 );
 
+export type Incident =
+  | { readonly kind: "stall resync" }
+  | { readonly kind: "lose key"; readonly table: string; readonly key: readonly string[]; readonly ms: number }
+  | { readonly kind: "stop in commit"; readonly held: HeldPart }
+  | { readonly kind: "fork"; readonly how: Fork; readonly lost: readonly Change[] };
+
 export type Step =
+  | { readonly kind: "incident"; readonly incident: Incident }
   | TopicEvent
   | { readonly kind: "change"; readonly changes: readonly Change[]; readonly isTransaction: boolean }
   | { readonly kind: "wait"; readonly ms: number }
@@ -53,13 +72,29 @@ export interface Plan {
 
 const engines: readonly Engine[] = ["postgresql", "mariadb", "postgresql", "mariadb", "postgresql", "mongodb"];
 
+/**
+ * What needs a further process goes by the seed's number. So any thirteen seeds in a row have some of each, and the
+ * seeds 1 to 6, which CI runs, stay short.
+ */
 function setupOf(seed: number, dice: Dice): Setup {
-  const engine = engines[seed % engines.length]!;
+  const family = engines[seed % engines.length]!;
+  const isFromConda = Math.ceil(seed / engines.length) % 2 === 0;
+  const engine = family === "mariadb" && isFromConda ? "mysql" : family;
+  const hasSql = engine !== "mongodb";
+  const forks = hasSql && seed % 13 >= 10;
+  const stopsInCommit = [7, 8].includes(seed % 13);
   return {
     engine,
-    isAutomatic: dice.below(2) === 0,
+    isNewest: engine === "postgresql" && isFromConda,
+    forks,
+    stopsInCommit,
+    hasSqlJob: hasSql && seed % 11 >= 9,
+    hasVisits: hasSql && seed % 5 === 4,
+    guardPolls: engine === "postgresql" && seed % 5 === 3,
+    // In the mode `manual`, a lost log fails the task.
+    isAutomatic: dice.below(2) === 0 || forks,
     hasIndex: dice.below(engine === "mongodb" ? 2 : 5) === 0,
-    isExactlyOnce: dice.below(4) === 0,
+    isExactlyOnce: dice.below(4) === 0 && !stopsInCommit,
     partitionCount: pick(dice, [1, 1, 2, 3]),
     hasTombstones: dice.below(2) === 0,
     publication: pick(dice, ["filtered", "all_tables"] as const),
@@ -126,6 +161,18 @@ class Steps {
   }
 }
 
+function incidentsOf(setup: Setup, dice: Dice, tables: RandomTables): Step[] {
+  const incidents: Incident[] = [];
+  // An index needs a key for the ids of its documents.
+  if (setup.engine === "mongodb" || setup.hasIndex || dice.below(2) === 0) incidents.push({ kind: "stall resync" });
+  else incidents.push({ kind: "lose key", ...tables.lostKey(), ms: dice.below(2500) });
+  if (setup.stopsInCommit)
+    incidents.push({ kind: "stop in commit", held: pick(dice, ["request", "response"] as const) });
+  if (setup.forks)
+    incidents.push({ kind: "fork", how: pick(dice, ["restore", "failover"] as const), lost: tables.lostChanges() });
+  return incidents.map((incident) => ({ kind: "incident", incident }));
+}
+
 export function planOf(seed: number): Plan {
   const dice = seededRandom(seed);
   const setup = setupOf(seed, dice);
@@ -141,6 +188,7 @@ export function planOf(seed: number): Plan {
   first.push(...some(true), { kind: "kill", racing: some(false), meanwhile: steps.some(4, false) }, ...some(true));
   const rounds = [{ steps: first, harms: tables.endRound() }];
   steps.odds = drawOdds();
-  rounds.push({ steps: some(true), harms: tables.endRound() });
+  const second = [...steps.some(4, true), ...incidentsOf(setup, dice, tables), ...steps.some(4, true)];
+  rounds.push({ steps: second, harms: tables.endRound() });
   return { seed, setup, start, rounds };
 }

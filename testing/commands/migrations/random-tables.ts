@@ -104,6 +104,19 @@ export class RandomTables {
     );
   }
 
+  /** Changes of rows that the database loses again, so that the tables stay as they are. */
+  lostChanges(): Change[] {
+    const tables = structuredClone([...this.#tables.values()]);
+    return [...tables, ...tables].map((table) => this.#rowChange(table));
+  }
+
+  /** A table whose key is dropped, and later added again. */
+  lostKey(): { table: string; key: readonly string[] } {
+    const table = this.#tables.get(this.anyName())!;
+    this.#migrated(table);
+    return { table: table.name, key: table.key };
+  }
+
   /** A change of the schema that the manual calls harmless. */
   harmless(): Change[] {
     const table = this.#tables.get(this.anyName())!;
@@ -380,7 +393,7 @@ export class RandomTables {
     const kinds = [
       "drop partition" as const,
       ...(engine === "postgresql" ? ["attach partition" as const] : []),
-      ...(engine === "mariadb" || isAutomatic ? ["truncate partition" as const] : []),
+      ...(engine !== "postgresql" || isAutomatic ? ["truncate partition" as const] : []),
     ];
     const kind = pick(this.#dice, kinds);
     this.#migrated(table);

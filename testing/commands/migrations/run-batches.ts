@@ -4,27 +4,34 @@ import { type Plan, planOf } from "./plan.ts";
 import { runSeed } from "./run-seed.ts";
 import { Servers } from "./servers.ts";
 import { SharedWorker } from "./shared-worker.ts";
+import { Waits } from "./waits.ts";
 
-const seedsPerWorkerMax = 20;
+/** A seed costs CPU time also while it waits for the others, because its application goes on writing. */
+const seedsPerWorkerMax = 8;
 
-/** Exactly once is a setting of the worker, so only seeds that agree on it can share one. */
+/** Only seeds that agree on the worker's settings can share one. */
 function batchesOf(plans: readonly Plan[]): Plan[][] {
-  return [...groupBy(plans, ({ setup }) => setup.isExactlyOnce).values()].flatMap((alike) => {
-    const count = Math.ceil(alike.length / seedsPerWorkerMax);
-    return Array.from({ length: count }, (_, batch) => alike.filter((_, at) => at % count === batch));
-  });
+  return [...groupBy(plans, ({ setup }) => `${setup.isExactlyOnce} ${setup.stopsInCommit}`).values()].flatMap(
+    (alike) => {
+      const count = Math.ceil(alike.length / seedsPerWorkerMax);
+      return Array.from({ length: count }, (_, batch) => alike.filter((_, at) => at % count === batch));
+    },
+  );
 }
 
 /** Resolves with whether all seeds have passed. */
 export async function runBatches(seeds: readonly number[], jobs: number, hasSearch: boolean): Promise<boolean> {
   const batches = batchesOf(seeds.map(planOf));
-  const totals = { failed: 0, equal: 0, noticed: 0 };
-  const servers = await Servers.start();
+  const totals = { failed: 0, equal: 0, noticed: 0, looks: 0, waits: new Waits(), incidents: [] as string[] };
+  const servers = await Servers.start(batches.flat().some(({ setup }) => setup.hasSqlJob));
 
   const runAndReport = async (plan: Plan, worker: SharedWorker): Promise<void> => {
-    const { counts, failure, trace } = await runSeed(plan, { servers, worker, hasSearch });
+    const { counts, failure, incidents, trace, waits } = await runSeed(plan, { servers, worker, hasSearch });
     totals.equal += counts.equal;
     totals.noticed += counts.noticed;
+    totals.looks += counts.looks;
+    totals.waits.add(waits);
+    totals.incidents.push(...incidents);
     if (failure !== null || seeds.length === 1) console.log(trace);
     if (failure === null) return;
     totals.failed++;
@@ -34,7 +41,7 @@ export async function runBatches(seeds: readonly number[], jobs: number, hasSear
   const lane = async (): Promise<void> => {
     for (let plans = batches.shift(); plans !== undefined; plans = batches.shift()) {
       const own = plans.map(({ seed }) => seed);
-      await using worker = new SharedWorker(servers, own, plans[0]!.setup.isExactlyOnce);
+      await using worker = new SharedWorker(servers, own, plans[0]!.setup);
       await worker.start();
       await Promise.all(plans.map((plan) => runAndReport(plan, worker)));
     }
@@ -47,6 +54,9 @@ export async function runBatches(seeds: readonly number[], jobs: number, hasSear
 
   if (totals.failed === 0) servers.removeFolder();
   console.log(`At the ends of the rounds, ${totals.equal} copies were equal, and ${totals.noticed} had a notice.`);
+  const incidents = [...groupBy(totals.incidents, (name) => name)].map(([name, { length }]) => `${name} ${length}`);
+  console.log(`Incidents: ${incidents.sort().join(", ")}. The reader saw a whole table ${totals.looks} times.`);
+  console.log(totals.waits.summary);
   const counted = `${seeds.length} seed${seeds.length === 1 ? "" : "s"} from ${seeds[0]}`;
   console.log(`migrations: ${counted}, ${totals.failed} failed, ${process.uptime().toFixed(1)} s`);
   return totals.failed === 0;

@@ -2,14 +2,30 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { ShownNotice } from "@blumfeld/service/notices";
 import type { SeedOutcome } from "../seeded/checks.ts";
-import { type Copy, jdbcCopy, lakeCopy, searchCopy, sourceConnector } from "./copies.ts";
+import { Application } from "./application.ts";
+import { accountsTable, tableNames, visitsTable } from "./changes.ts";
+import {
+  type Copy,
+  changesSinks,
+  jdbcCopy,
+  lakeCopy,
+  lakeRowsOf,
+  type Parts,
+  searchCopy,
+  sourceConnector,
+} from "./copies.ts";
+import { CopyReader } from "./copy-reader.ts";
+import { causeIncident, type Scene } from "./incidents.ts";
 import { faultOf, namesTable, noticeLine } from "./judge.ts";
 import { Pipeline } from "./pipeline.ts";
 import type { Plan, Round, Step } from "./plan.ts";
 import type { Servers } from "./servers.ts";
 import type { SharedWorker } from "./shared-worker.ts";
-import { openSource, type Source, type Trace } from "./sources.ts";
+import { SlowCatalog } from "./slow-catalog.ts";
+import { openSource, type Trace } from "./sources.ts";
+import { type SqlJob, startSqlJob } from "./sql-job.ts";
 import { Topics } from "./topics.ts";
+import { Waits } from "./waits.ts";
 
 /** PostgreSQL's connector looks at the catalog every three seconds. A false alarm needs this long to show. */
 const catalogLookMs = 4000;
@@ -23,21 +39,21 @@ export interface Surroundings {
   readonly hasSearch: boolean;
 }
 
-export interface Outcome extends SeedOutcome {
-  /** How many copies were equal at the end of a round, and how many had a notice. */
-  readonly counts: { equal: number; noticed: number };
+interface Findings {
+  /** How many copies were equal at the end of a round, how many had a notice, and how often the reader has looked. */
+  readonly counts: { equal: number; noticed: number; looks: number };
+  readonly waits: Waits;
+  readonly incidents: string[];
 }
 
-interface Run {
+export type Outcome = SeedOutcome & Findings;
+
+interface Run extends Scene, Findings {
   readonly plan: Plan;
   readonly worker: SharedWorker;
-  readonly source: Source;
   readonly sourceName: string;
   readonly topics: Topics;
-  readonly pipeline: Pipeline;
   readonly copies: readonly Copy[];
-  readonly trace: Trace;
-  readonly counts: Outcome["counts"];
   /** The tables that may have a notice. A late one belongs to an earlier round, unless a repair has followed that. */
   readonly harmed: Set<string>;
   /** When a table was last created or altered. */
@@ -46,52 +62,100 @@ interface Run {
 
 type Notices = ReadonlyMap<string, readonly ShownNotice[]>;
 
-export async function runSeed(plan: Plan, { hasSearch, servers, worker }: Surroundings): Promise<Outcome> {
+export async function runSeed(plan: Plan, surroundings: Surroundings): Promise<Outcome> {
   const { seed, setup } = plan;
   const lines = [`seed ${seed}: ${JSON.stringify(setup)}`];
   const trace: Trace = (line) => void lines.push(`${new Date().toISOString().slice(11, 23)}  ${line}`);
-  const counts = { equal: 0, noticed: 0 };
+  const findings = { counts: { equal: 0, noticed: 0, looks: 0 }, waits: new Waits(), incidents: [] };
   let failure: string | null = null;
   try {
-    const name = `s${seed}`;
-    const source = await openSource(servers, setup.engine, name, trace);
-    await source.apply(plan.start, false);
-    const parts = { servers, source, setup, name, serverId: 2 + seed };
-    const copies = [
-      lakeCopy(parts),
-      await jdbcCopy(parts),
-      ...(hasSearch && setup.hasIndex ? [await searchCopy(parts)] : []),
-    ];
-    const topics = new Topics(servers, `${name}.${source.namespace}.`, trace);
-    const capture = sourceConnector(parts);
-    const sinks = copies.map(({ sink }) => sink);
-    const pipeline = new Pipeline({ worker, source, topics, sourceConnector: capture, sinks, trace });
-    const run = {
-      plan,
-      worker,
-      source,
-      sourceName: capture.name,
-      topics,
-      pipeline,
-      copies,
-      trace,
-      counts,
-      harmed: new Set<string>(),
-      alteredMs: 0,
-    };
-    try {
-      await pipeline.create();
-      for (const round of plan.rounds) await runRound(run, round);
-      await pipeline[Symbol.asyncDispose]();
-    } finally {
-      await source[Symbol.asyncDispose]();
-    }
+    await runPlan(plan, surroundings, findings, trace);
   } catch (error) {
-    failure = (error as Error).message;
+    // If the cleaning up has failed too, the first error is the one that matters.
+    const { message, suppressed } = error as Error & { readonly suppressed?: Error };
+    failure = suppressed?.message ?? message;
   } finally {
-    worker.leave();
+    surroundings.worker.leave();
   }
-  return { failure, trace: lines.join("\n"), counts };
+  return { failure: findings.waits.fault ?? failure, trace: lines.join("\n"), ...findings };
+}
+
+async function runPlan(plan: Plan, surroundings: Surroundings, findings: Findings, trace: Trace): Promise<void> {
+  const { hasSearch, servers, worker } = surroundings;
+  const { seed, setup } = plan;
+  const { waits } = findings;
+  const name = `s${seed}`;
+  await using slowCatalog = setup.stopsInCommit ? await SlowCatalog.start(servers.catalogUrl) : null;
+  await using source = await openSource({ servers, worker, setup, name, waits, trace });
+  const application = new Application({
+    source,
+    waits,
+    hasVisits: setup.hasVisits,
+    migratedTables: async () => tableNames,
+  });
+  await source.apply(plan.start, false);
+  await application.createTables();
+  const parts = { servers, source, setup, name, serverId: 3 + seed, catalogUrl: slowCatalog?.url };
+  const lake = lakeCopy(parts);
+  const tables = [lake, await jdbcCopy(parts)];
+  const copies = hasSearch && setup.hasIndex ? [...tables, await searchCopy(parts)] : tables;
+  const topics = new Topics(servers, `${name}.${source.namespace}.`, trace);
+  const capture = sourceConnector(parts);
+  const sinks = copies.map(({ sink }) => sink);
+  const otherSinks = changesSinks(parts);
+  const pipeline = new Pipeline({ worker, source, topics, sourceConnector: capture, sinks, otherSinks, trace });
+  const reader = new CopyReader(tables);
+  const scene = { source, pipeline, application, reader, slowCatalog, lakeSink: lake.sink.name, trace };
+  const run = {
+    ...scene,
+    ...findings,
+    plan,
+    worker,
+    sourceName: capture.name,
+    topics,
+    copies,
+    harmed: new Set<string>(),
+    alteredMs: 0,
+  };
+  if (setup.engine === "postgresql") await application.readAnnouncement(capture.config);
+  {
+    await using writing = application.writer;
+    await using reading = reader.repeater;
+    writing.start();
+    await pipeline.create();
+    reading.start();
+    const [first, ...later] = plan.rounds;
+    await runRound(run, first!);
+    await using job = setup.hasSqlJob ? await startSqlJob(parts) : null;
+    for (const round of later) await runRound(run, round);
+    await writing.stop();
+    trace("judging the application's tables");
+    await pipeline.until(() => faultOfOwnTables(run, parts, job));
+  }
+  findings.counts.looks = reader.lookCount;
+  throwIfHarmed(run);
+  await pipeline[Symbol.asyncDispose]();
+}
+
+function throwIfHarmed({ application, reader }: Run): void {
+  const failure = application.writer.failure ?? reader.repeater.failure;
+  if (failure !== null) throw new Error(failure);
+}
+
+/** Nothing happens to the application's own tables that would excuse a difference. */
+async function faultOfOwnTables({ copies, source }: Run, parts: Parts, job: SqlJob | null): Promise<string | null> {
+  const { name, servers, setup } = parts;
+  const accounts = await source.rowsOf(accountsTable);
+  for (const { rowsOf, title } of job === null ? copies : [...copies, job]) {
+    const fault = faultOf(accountsTable, accounts, { title, rows: await rowsOf(accountsTable), notices: [] }, false);
+    if (fault !== null) return fault;
+  }
+  if (!setup.hasVisits) return null;
+  // A log of changes has repeats after a kill, and keeps the rows that the database has lost in a fork.
+  const visits = await source.rowsOf(visitsTable);
+  const logged = await lakeRowsOf(servers, name, `${visitsTable}_changes`, "DISTINCT after.*");
+  const rows = logged.filter(({ id }) => (setup.forks ? visits.some((visit) => visit.id === id) : id !== null));
+  return faultOf(visitsTable, visits, { title: "the lake", rows, notices: [] }, false);
 }
 
 async function runRound(run: Run, { harms, steps }: Round): Promise<void> {
@@ -134,7 +198,10 @@ async function followAdvice({ copies }: Run, notices: Notices, table: string): P
 }
 
 async function takeSteps(run: Run, steps: readonly Step[]): Promise<void> {
-  for (const step of steps) await takeStep(run, step);
+  for (const step of steps) {
+    throwIfHarmed(run);
+    await takeStep(run, step);
+  }
 }
 
 async function takeStep(run: Run, step: Step): Promise<void> {
@@ -144,6 +211,10 @@ async function takeStep(run: Run, step: Step): Promise<void> {
       await source.apply(step.changes, step.isTransaction);
       if (step.changes.some(({ kind }) => !/^(insert|update|delete|move)$/.test(kind)))
         run.alteredMs = performance.now();
+      return;
+    case "incident":
+      run.incidents.push(await causeIncident(run, step.incident));
+      run.alteredMs = performance.now();
       return;
     case "wait":
       return delay(step.ms);
@@ -188,6 +259,8 @@ async function judge(run: Run, tables: readonly string[]): Promise<Notices> {
     // A notice that passes cannot stand for a difference that stays.
     const strays = [...notices.values()]
       .flat()
+      // A table without a key has notices about its repeated rows.
+      .filter((notice) => !namesTable(notice, visitsTable) && !namesTable(notice, `${visitsTable}_changes`))
       .filter((notice) => notice.isPassing === true || !tables.some((table) => namesTable(notice, table)));
     const faults = strays.map((notice) => `a notice has no cause: ${noticeLine(notice)}`);
     for (const table of tables) {

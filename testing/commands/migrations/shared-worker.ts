@@ -6,10 +6,15 @@ import { ConnectClient } from "@blumfeld/connect/client";
 import { seededRandom } from "@blumfeld/core/base";
 import { removePredecessors } from "@blumfeld/service";
 import { type ConnectWorker, startWorker } from "../compat/connect/workers.ts";
+import type { Setup } from "./plan.ts";
 import type { Servers } from "./servers.ts";
 
 /** How long after the beginning of the racing steps the kill may come. */
 const raceMsMax = 500;
+/** How long the worker waits for a task to stop, if its seeds stop tasks in a commit. */
+export const shortGraceMs = 1000;
+
+type WorkerSetup = Pick<Setup, "isExactlyOnce" | "stopsInCommit">;
 
 const properties = {
   "offset.storage.partitions": 1,
@@ -34,19 +39,20 @@ const properties = {
 export class SharedWorker implements AsyncDisposable {
   readonly #servers: Servers;
   readonly #group: string;
-  readonly #isExactlyOnce: boolean;
+  readonly #setup: WorkerSetup;
   readonly #dice: ReturnType<typeof seededRandom>;
   readonly #sinks = new Set<string>();
+  readonly #cleanups: (() => Promise<void>)[] = [];
   #worker: ConnectWorker | null = null;
   /** How many seeds take part in the kills. */
   #seedCount: number;
   #waiting: ((outcome: { readonly done: Promise<void> }) => void)[] = [];
   #next: () => Promise<void> = () => this.#kill();
 
-  constructor(servers: Servers, seeds: readonly number[], isExactlyOnce: boolean) {
+  constructor(servers: Servers, seeds: readonly number[], setup: WorkerSetup) {
     this.#servers = servers;
     this.#group = `workers-${seeds[0]}`;
-    this.#isExactlyOnce = isExactlyOnce;
+    this.#setup = setup;
     this.#dice = seededRandom(seeds[0]!);
     this.#seedCount = seeds.length;
   }
@@ -78,10 +84,20 @@ export class SharedWorker implements AsyncDisposable {
       properties: {
         ...properties,
         "blumfeld.catalog.url": catalogUrl,
-        "exactly.once.source.support": this.#isExactlyOnce ? "enabled" : "disabled",
+        "exactly.once.source.support": this.#setup.isExactlyOnce ? "enabled" : "disabled",
+        ...(this.#setup.stopsInCommit && { "task.shutdown.graceful.timeout.ms": shortGraceMs }),
       },
     });
     this.#next = () => this.#kill();
+  }
+
+  /** Resolves when the worker has had CPU time to respond, or is found dead. */
+  async untilResponsive(): Promise<void> {
+    await Promise.allSettled([fetch(this.url).then((response) => response.text())]);
+  }
+
+  atEnd(cleanup: () => Promise<void>): void {
+    this.#cleanups.push(cleanup);
   }
 
   addSink(name: string): void {
@@ -119,10 +135,11 @@ export class SharedWorker implements AsyncDisposable {
   async #kill(): Promise<void> {
     this.#next = () => this.start();
     await delay(this.#dice.below(raceMsMax));
-    await this[Symbol.asyncDispose]();
+    await this.#worker![Symbol.asyncDispose]();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#worker?.[Symbol.asyncDispose]();
+    for (const cleanup of this.#cleanups) await cleanup();
   }
 }

@@ -1,10 +1,9 @@
-// One connection to PostgreSQL or MariaDB, which returns every value as the database's own text.
+// One connection to PostgreSQL, MariaDB or MySQL, which returns every value as the database's own text.
 import mysql from "mysql2/promise";
 import pg from "pg";
 import { databasePassword as password } from "../compat/connect/databases.ts";
+import type { SqlEngine } from "./changes.ts";
 import type { Row } from "./judge.ts";
-
-export type SqlEngine = "postgresql" | "mariadb";
 
 export interface SqlClient extends AsyncDisposable {
   query(sql: string): Promise<readonly Row[]>;
@@ -12,20 +11,26 @@ export interface SqlClient extends AsyncDisposable {
   rowsOf(table: string): Promise<readonly Row[]>;
 }
 
-export const users: Readonly<Record<SqlEngine, string>> = { postgresql: "postgres", mariadb: "blumfeld" };
+export const users: Readonly<Record<SqlEngine, string>> = {
+  postgresql: "postgres",
+  mariadb: "blumfeld",
+  mysql: "blumfeld",
+};
+
+export const firstDatabaseOf = (engine: SqlEngine): string => (engine === "postgresql" ? "postgres" : "test");
 
 const missingTableCodes = ["42P01", "ER_NO_SUCH_TABLE"];
 const booleanOid = 16;
+
+export const noRowsIfMissing = (error: Error & { readonly code?: string }): Row[] | Promise<never> =>
+  missingTableCodes.includes(error.code ?? "") ? [] : Promise.reject(error);
 
 export async function connectTo(engine: SqlEngine, port: number, database: string): Promise<SqlClient> {
   const login = { host: "127.0.0.1", port, user: users[engine], password, database };
   const { end, query } = await (engine === "postgresql" ? toPostgresql(login) : toMariadb(login));
   return {
     query,
-    rowsOf: (table) =>
-      query(`SELECT * FROM ${table}`).catch((error: Error & { readonly code?: string }) =>
-        missingTableCodes.includes(error.code ?? "") ? [] : Promise.reject(error),
-      ),
+    rowsOf: (table) => query(`SELECT * FROM ${table}`).catch(noRowsIfMissing),
     [Symbol.asyncDispose]: end,
   };
 }
@@ -47,6 +52,8 @@ async function toPostgresql(login: Login) {
 }
 
 async function toMariadb(login: Login) {
-  const client = await mysql.createConnection({ ...login, typeCast: (field) => field.string("utf8") });
+  // The driver's types lack this option. It is safe, because the server is on loopback.
+  const options = { ...login, allowPublicKeyRetrieval: true } as mysql.ConnectionOptions;
+  const client = await mysql.createConnection({ ...options, typeCast: (field) => field.string("utf8") });
   return { query: async (sql: string) => (await client.query(sql))[0] as Row[], end: () => client.end() };
 }

@@ -1,5 +1,14 @@
-// Writes a change as the SQL statements of PostgreSQL or MariaDB. Does no I/O.
-import { type Change, type Column, type ColumnType, codeOf, isString, type Value, type Values } from "./changes.ts";
+// Writes a change as the SQL statements of PostgreSQL, MariaDB or MySQL. Does no I/O.
+import {
+  type Change,
+  type Column,
+  type ColumnType,
+  codeOf,
+  isString,
+  type SqlEngine,
+  type Value,
+  type Values,
+} from "./changes.ts";
 
 const typeNames: Readonly<Record<ColumnType, string>> = {
   int: "int",
@@ -35,7 +44,7 @@ export class Statements {
   readonly #prefixes = new Map<string, string>();
   #createdCount = 0;
 
-  constructor(engine: "postgresql" | "mariadb") {
+  constructor(engine: SqlEngine) {
     this.#isPostgres = engine === "postgresql";
   }
 
@@ -69,10 +78,12 @@ export class Statements {
         return this.#isPostgres
           ? [`${alter} ALTER COLUMN ${change.column.name} DROP NOT NULL`]
           : [`${alter} MODIFY ${this.#column(change.column)}`];
-      case "change key": {
-        const dropped = this.#isPostgres ? `CONSTRAINT ${this.#prefixes.get(table)}_key` : "PRIMARY KEY";
-        return [`${alter} DROP ${dropped}, ADD ${this.#key(table, change.key)}`];
-      }
+      case "change key":
+        return [`${alter} ${this.#dropKey(table)}, ADD ${this.#key(table, change.key)}`];
+      case "drop key":
+        return [`${alter} ${this.#dropKey(table)}`];
+      case "add key":
+        return [`${alter} ADD ${this.#key(table, change.key)}`];
       case "truncate":
         return [`TRUNCATE ${table}`];
       case "drop":
@@ -96,6 +107,10 @@ export class Statements {
     return `${this.#isPostgres ? `CONSTRAINT ${this.#prefixes.get(table)}_key ` : ""}PRIMARY KEY (${key.join(", ")})`;
   }
 
+  #dropKey(table: string): string {
+    return this.#isPostgres ? `DROP CONSTRAINT ${this.#prefixes.get(table)}_key` : "DROP PRIMARY KEY";
+  }
+
   /** PostgreSQL would compress the large values, and keep them in their rows. */
   #storage(table: string, columns: readonly Column[]): string[] {
     const large = columns.filter(({ type }) => this.#isPostgres && type === "large");
@@ -106,7 +121,8 @@ export class Statements {
     const { columns, key, logsOldRows, parts } = definition;
     this.#prefixes.set(table, `n${++this.#createdCount}`);
     const own = columns.map((column) => this.#column(column));
-    const all = ["id int NOT NULL", "code varchar(20) NOT NULL", "part int NOT NULL", ...own, this.#key(table, key)];
+    const all = ["id int NOT NULL", "code varchar(20) NOT NULL", "part int NOT NULL", ...own];
+    if (key.length > 0) all.push(this.#key(table, key));
     const create = `CREATE TABLE ${table} (${all.join(", ")})${parts.length === 0 ? "" : " PARTITION BY LIST (part)"}`;
     if (!this.#isPostgres)
       return [parts.length === 0 ? create : `${create} (${parts.map(mariadbPartition).join(", ")})`];

@@ -1,6 +1,6 @@
 // The topics of one seed: what happens to them, and whether the connectors have caught up with them.
 import { Consumer, type Message } from "@blumfeld/client";
-import { tableNames } from "./changes.ts";
+import { accountsTable, tableNames, visitsTable } from "./changes.ts";
 import type { TopicEvent } from "./plan.ts";
 import type { Servers } from "./servers.ts";
 import { marksTable, type Trace } from "./sources.ts";
@@ -29,9 +29,9 @@ export class Topics {
     this.#trace = trace;
   }
 
-  /** Of the partitions of the tables that have copies. */
+  /** Of the partitions of the migrated tables. The application's own tables never come to rest. */
   ends(): Promise<PartitionEnd[]> {
-    return this.#endsOf((table) => table !== marksTable);
+    return this.#endsOf((table) => tableNames.includes(table));
   }
 
   async hasMark(text: string): Promise<boolean> {
@@ -82,7 +82,9 @@ export class Topics {
 
   async #endsOf(isWanted: (table: string) => boolean): Promise<PartitionEnd[]> {
     const { admin } = this.#servers;
-    const names = [...tableNames, marksTable].filter(isWanted).map((table) => this.#prefix + table);
+    const names = [...tableNames, marksTable, accountsTable, visitsTable]
+      .filter(isWanted)
+      .map((table) => this.#prefix + table);
     const places = (await admin.describeTopics(names)).flatMap(({ name: topic, partitions }) =>
       partitions.map(({ partition }) => ({ topic, partition })),
     );

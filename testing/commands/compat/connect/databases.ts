@@ -108,21 +108,22 @@ function isOpen(place: number | string): Promise<boolean> {
 
 /**
  * Starts a PostgreSQL server. Its user and its database are both called `postgres`. `settings` are the server's, such as `wal_level=logical`. Connections over
- * TCP need the password, those over the socket in the server's folder do not.
+ * TCP need the password, those over the socket in the server's folder do not. `programs`: the folder of another version's programs.
  */
-export async function startPostgresql(settings: readonly string[] = []): Promise<DatabaseServer> {
+export async function startPostgresql(settings: readonly string[] = [], programs?: string): Promise<DatabaseServer> {
+  const program = (name: string): string => (programs === undefined ? postgresqlProgram(name) : join(programs, name));
   await requirePostgresql();
   const folder = mkdtempSync(join(tmpdir(), "blumfeld-postgresql-"));
   const passwordFile = join(folder, "password");
   writeFileSync(passwordFile, `${databasePassword}\n`);
   const user = await asUser("postgres", folder);
   const data = join(folder, "data");
-  const make = [postgresqlProgram("initdb"), "-D", data, "-U", "postgres", "-E", "UTF8"];
+  const make = [program("initdb"), "-D", data, "-U", "postgres", "-E", "UTF8"];
   const logins = ["--auth-host=scram-sha-256", "--auth-local=trust"];
   const [command, ...args] = [...user, ...make, ...logins, `--pwfile=${passwordFile}`, "--no-sync"];
   await mustRun(command!, args);
   const port = await freePort();
-  const serve = [postgresqlProgram("postgres"), "-D", data, "-p", `${port}`, "-k", folder];
+  const serve = [program("postgres"), "-D", data, "-p", `${port}`, "-k", folder];
   // A server that is killed would leave its shared memory in /dev/shm. With mmap, that lies in its own folder.
   const fixed = ["listen_addresses=127.0.0.1", "dynamic_shared_memory_type=mmap"];
   const options = [...fixed, ...settings].flatMap((setting) => ["-c", setting]);
