@@ -68,6 +68,8 @@ export interface ChangeStreamOptions {
   readonly onReached?: (lsn: bigint) => void;
   /** Called when the log announces a table, unless the snapshot has seen the transaction. The next message waits. */
   readonly onRelation?: (relation: MessageOf<"relation">, xid: number, previousOid: number | null) => Promise<void>;
+  /** Called in its place if the snapshot has seen the transaction. */
+  readonly onEarlierRelation?: (relation: MessageOf<"relation">) => Promise<void>;
   /** Called before the first change that the log has of a partition under its table's name. The change waits. */
   readonly onPartition?: (tableOid: number, partitionOid: number, xid: number) => Promise<void>;
   /** Called before the record of a TRUNCATE is made. If it returns a promise, the record waits for that. */
@@ -252,7 +254,8 @@ export class ChangeStream {
   async #onRelation(announced: MessageOf<"relation">, previousOid: number | null = null): Promise<void> {
     const { catalog, choice, snapshot } = this.#options;
     const { isSkipped = false, xid = 0 } = this.#transaction ?? {};
-    if (!isSkipped) await this.#options.onRelation?.(announced, xid, previousOid);
+    if (isSkipped) await this.#options.onEarlierRelation?.(announced);
+    else await this.#options.onRelation?.(announced, xid, previousOid);
     // If only the key is decided anew, the waiting change has its columns already.
     const isRenewed = this.#relations.get(announced.oid)?.message === announced;
     const message = isRenewed ? announced : (this.#options.completed?.(announced) ?? announced);

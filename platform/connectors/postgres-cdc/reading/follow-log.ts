@@ -79,6 +79,7 @@ export async function followLog(following: Following): Promise<void> {
       marks.onReached(lsn);
     },
     onRelation: (relation, xid, previousOid) => watch.onRelation(relation, xid, previousOid),
+    onEarlierRelation: (relation) => watch.onEarlierRelation(relation),
     completed: (relation) => watch.completed(relation),
     onPartition: (tableOid, partitionOid, xid) => watch.onPartition(tableOid, partitionOid, xid),
     onTruncate: (table, xid) => watch.onTruncate(table, xid),

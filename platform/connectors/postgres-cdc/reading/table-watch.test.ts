@@ -33,6 +33,26 @@ async function announce(database: WatchedDatabase, relation: RelationMessage, pr
   return database.reports();
 }
 
+test.each([
+  ["auto", t, "id* v", false],
+  ["auto", widened(t), "id* v", true],
+  ["manual", widened(t), "id* v", false],
+  ["auto", t, "id* v w", true],
+  ["auto", widened(t, { type: 20 }), "id* v w", true],
+  ["auto", widened(t, { modifier: 8 }), "id* v w", true],
+  ["auto", widened(t, { generated: "s" }), "id* v", false],
+  ["auto", widened(t, { generated: "s" }), "id* v w", false],
+  ["auto", table(11, "t"), "id* v", true],
+  ["auto", u, "id* v", false],
+])(
+  "changes from before the snapshot cause a resync if they have former columns: %#",
+  async (mode, now, columns, isRead) => {
+    const database = await watched([now], { "blumfeld.resync.mode": mode });
+    await database.watch.onEarlierRelation(logged(t, columns));
+    expect(database.reports()).toEqual(isRead ? ["s.t earlier columns"] : []);
+  },
+);
+
 describe("a check", () => {
   test("remembers the chosen tables without the outbox, and reports nothing at first", async () => {
     const database = new WatchedDatabase([], { "table.exclude.list": "s.u", "blumfeld.outbox.table": " s.out " });

@@ -102,6 +102,21 @@ export class TableWatch {
     });
   }
 
+  /**
+   * Call this when the log announces a table in a transaction that the snapshot has seen. After an interrupted snapshot,
+   * such changes may follow the snapshot's rows. If they have former columns, sinks take that for a migration, and keep
+   * a notice until a resync. So the automatic mode starts one.
+   */
+  async onEarlierRelation(relation: RelationMessage): Promise<void> {
+    const { resyncs } = this.#running;
+    const id = idOf(relation);
+    const current = this.#view.byOid.get(relation.oid);
+    if (!resyncs.isAutomatic || !this.isCaptured(id)) return;
+    if (current !== undefined && hasColumnsOf(current, relation)) return;
+    const text = `${tableText(id)} was altered before its snapshot, and the log has changes with its former columns.`;
+    await resyncs.report({ losses: [staleRows(id, "earlier columns", text, "doubtful")] });
+  }
+
   /** Call this after `onRelation`. In the automatic mode, adds the generated columns that the log lacks. */
   completed(relation: RelationMessage): CompletedRelation {
     const shape = this.#known.tables.get(tableText(relation))?.shape;
@@ -318,6 +333,16 @@ export class TableWatch {
     const text = `${tableText(id)} was changed while its name was ${tableText(former)}, so its topic lacks these changes.`;
     await resyncs.report({ losses: [staleRows(id, "other name", text)] });
   }
+}
+
+/** The log may omit generated columns. */
+function hasColumnsOf(table: CatalogTable, { columns: logged }: RelationMessage): boolean {
+  const isLogged = (name: string): boolean => logged.some((column) => column.name === name);
+  const expected = table.columns.filter(({ generated, name }) => generated === undefined || isLogged(name));
+  const [one, other] = [expected, logged].map((columns) =>
+    JSON.stringify(columns.map(({ modifier, name, type }) => [name, type, modifier])),
+  );
+  return one === other;
 }
 
 const isSameKey = (one: readonly string[], other: readonly string[]): boolean =>
