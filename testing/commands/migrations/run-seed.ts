@@ -77,7 +77,8 @@ export async function runSeed(plan: Plan, surroundings: Surroundings): Promise<O
   } finally {
     surroundings.worker.leave();
   }
-  return { failure: findings.waits.fault ?? failure, trace: lines.join("\n"), ...findings };
+  const faults = [findings.waits.fault, failure].filter((fault) => fault !== null);
+  return { failure: faults.join("\n  ") || null, trace: lines.join("\n"), ...findings };
 }
 
 async function runPlan(plan: Plan, surroundings: Surroundings, findings: Findings, trace: Trace): Promise<void> {
