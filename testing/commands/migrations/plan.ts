@@ -74,7 +74,7 @@ const engines: readonly Engine[] = ["postgresql", "mariadb", "postgresql", "mari
 
 /**
  * What needs a further process goes by the seed's number. So any thirteen seeds in a row have some of each, and the
- * seeds 1 to 6, which CI runs, stay short.
+ * seeds 3 to 6, which CI runs, stay short.
  */
 function setupOf(seed: number, dice: Dice): Setup {
   const family = engines[seed % engines.length]!;

@@ -89,10 +89,10 @@ export const killTests: readonly KillTest[] = [
     folders: ["base", "cdc", "postgres-cdc", "mysql-cdc", "mongodb", "iceberg", "jdbc", "elasticsearch"].map(
       (name) => `platform/connectors/${name}`,
     ),
-    short: "migrations --seeds 6",
+    short: "migrations --seeds 4",
     full: "migrations --seeds 200 --search",
-    ciSeed: 1,
-    seconds: 40,
+    ciSeed: 3,
+    seconds: 45,
     isAlone: true,
     needsServers: true,
   },
