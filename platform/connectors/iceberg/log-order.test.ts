@@ -2,6 +2,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { versionsMax } from "./follow/change-order.ts";
+import { waitingBytesMax } from "./log-order.ts";
 import { ChangeLab, evolving } from "./test-support/change-lab.ts";
 
 test("a partition waits for the older changes of another, with its offsets, also through a restart", async () => {
@@ -25,6 +26,20 @@ test("a partition with many waiting records is paused until their turn", async (
   expect([...worker.paused]).toEqual([0]);
   await worker.commit();
   expect([await lab.shown(), [...worker.paused]]).toEqual(["1,new 499", []]);
+});
+
+test("a partition with a few large waiting records is paused too", async () => {
+  const lab = new ChangeLab(2);
+  lab.change("c", { id: 1, note: "old" }, { partition: 1 });
+  const worker = await lab.follow();
+  for (const paused of [[], [0]]) {
+    lab.change("u", { id: 1, note: "x".repeat(waitingBytesMax / 2) });
+    lab.change("u", { id: 1, note: "new" });
+    await worker.put([0]);
+    expect([...worker.paused]).toEqual(paused);
+  }
+  await worker.commit();
+  expect([await lab.shown(), [...worker.paused]]).toEqual(["1,new", []]);
 });
 
 test("records without a position are merged by their timestamps", async () => {

@@ -3,11 +3,13 @@
 // partition has a later one waiting, or has nothing more to read. So each commit covers exactly the changes up to some
 // point in the log, and a restart needs nothing but the offsets.
 import type { SinkRecord, TopicPartition } from "@blumfeld/connect";
-import { assert, BinaryHeap } from "@blumfeld/core/base";
+import { assert, BinaryHeap, mebibyte } from "@blumfeld/core/base";
+import { parquetSizeOf } from "@blumfeld/file-formats/parquet";
 import { isTruncate, type LogPosition, operationOf, positionOf, resyncIdOf } from "../base/log-position.ts";
 import { resyncRowCountOf } from "../base/resync-end.ts";
 import { orderOf } from "./follow/change-order.ts";
 import { gapsRepairedBy } from "./follow/repaired-gaps.ts";
+import { DecodedJson } from "./records/decoded-json.ts";
 import type { Context } from "./table-sink.ts";
 
 /** A record with its position in the database's log. */
@@ -35,10 +37,14 @@ interface Queue {
   isPaused: boolean;
 }
 
-/** A partition is paused when this many of its records wait. */
+/** A partition is paused when this many of its records wait, or when their values are this large. */
 const waitingMax = 500;
+export const waitingBytesMax = 4 * mebibyte;
 
 const sizeOf = ({ first, waiting }: Queue): number => waiting.length - first;
+
+const valueBytesOf = ({ value }: SinkRecord): number =>
+  value instanceof DecodedJson ? value.byteCount : parquetSizeOf(value);
 
 const isLoneTombstone = ({ position, record }: PositionedRecord): boolean => position === null && record.value === null;
 
@@ -73,6 +79,8 @@ export class LogOrder {
   readonly #context: Context;
   /** By topic and partition. */
   readonly #topics = new Map<string, Map<number, Queue>>();
+  /** Only a record that has to wait for a later `put` is measured, and only once. */
+  readonly #sizes = new WeakMap<SinkRecord, number>();
 
   constructor(context: Context) {
     this.#context = context;
@@ -151,17 +159,27 @@ export class LogOrder {
     for (const [at, queue] of queues.entries()) queue.hasUnread = answers[at]!;
   }
 
-  /** Frees the records that were handed on, and pauses or resumes the partition by how many still wait. */
+  /** Frees the records that were handed on, and pauses or resumes the partition by how much still waits. */
   #trimQueue(queue: Queue): void {
     if (queue.first > 0) {
       queue.waiting = queue.waiting.slice(queue.first);
       queue.first = 0;
     }
-    const isFull = sizeOf(queue) >= waitingMax;
+    const isFull = sizeOf(queue) >= waitingMax || this.#bytesOf(queue) >= waitingBytesMax;
     if (isFull === queue.isPaused) return;
     queue.isPaused = isFull;
     if (isFull) this.#context.pause([queue.partition]);
     else this.#context.resume([queue.partition]);
+  }
+
+  #bytesOf({ waiting }: Queue): number {
+    let bytes = 0;
+    for (const { record } of waiting) {
+      const size = this.#sizes.get(record) ?? valueBytesOf(record);
+      this.#sizes.set(record, size);
+      bytes += size;
+    }
+    return bytes;
   }
 }
 

@@ -7,8 +7,9 @@ import { ByteWriter } from "hyparquet-writer/src/bytewriter.js";
 import { writePageHeader } from "hyparquet-writer/src/datapage.js";
 import { writeRleBitPackedHybrid } from "hyparquet-writer/src/encoding.js";
 import { snappyCompress } from "hyparquet-writer/src/snappy.js";
+import { unconvertMinMax } from "hyparquet-writer/src/unconvert.js";
 import type { ParquetCodec } from "../parquet/index.ts";
-import { type ChunkStatistics, isFloating, statisticsOf } from "./chunk-statistics.ts";
+import { type Bound, type ChunkStatistics, isFloating, statisticsOf } from "./chunk-statistics.ts";
 import { type Dictionary, dictionaryOf } from "./dictionary.ts";
 import { type FlatColumn, lengthBytes } from "./flat-column.ts";
 import type { Leaf, Levels } from "./leaves.ts";
@@ -70,6 +71,14 @@ function startsOf({ isConstant, valueCount, view, width }: FlatColumn): Int32Arr
 }
 
 /**
+ * The bounds of all row groups stay in memory until the footer is written, which cuts them. Those longer than this are
+ * cut at once, or a file whose rows each fill a group would be in memory twice.
+ */
+const keptBoundLengthMax = 256;
+const isLong = (bound: Bound | null): bound is string | Uint8Array =>
+  (typeof bound === "string" || bound instanceof Uint8Array) && bound.length > keptBoundLengthMax;
+
+/**
  * The statistics as the footer has them. Readers do not tell the zeros apart, so the specification wants bounds that
  * include both.
  */
@@ -79,6 +88,8 @@ function footerStatistics(column: FlatColumn, { highest, lowest, nanCount, nullC
     ...(isFloating(column) && { nan_count: BigInt(nanCount) }),
     ...(lowest !== null && { min_value: lowest === 0 ? -0 : lowest }),
     ...(highest !== null && { max_value: highest === 0 ? 0 : highest }),
+    ...(isLong(lowest) && { min_value: unconvertMinMax(lowest, column.element, false)!, is_min_value_exact: false }),
+    ...(isLong(highest) && { max_value: unconvertMinMax(highest, column.element, true)!, is_max_value_exact: false }),
   };
 }
 
