@@ -15,7 +15,7 @@ export interface FaultPlace extends TopicPartition {
 }
 
 /** Most notices belong to a partition, because each partition meets the reading that repairs them at its own time. */
-const subjectOf = (fault: CopyFault, { partition, topic }: TopicPartition): string =>
+export const subjectOf = (fault: CopyFault, { partition, topic }: TopicPartition): string =>
   ofTopics.includes(fault) ? `copy-${fault}:${topic}` : `copy-${fault}:${topic}-${partition}`;
 
 export class CopyNotices {

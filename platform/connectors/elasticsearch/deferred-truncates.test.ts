@@ -1,5 +1,7 @@
 // Tests when the documents from before a resync are deleted.
+import { MemoryNoticeBoard } from "@blumfeld/service";
 import { expect, test } from "vitest";
+import { CopyNotices } from "../base/copy-notices.ts";
 import type { CopyContext, TableChange } from "../base/copy-watch.ts";
 import { resyncRowsHeader } from "../base/resync-end.ts";
 import { DeferredTruncates, quietMsMin } from "./deferred-truncates.ts";
@@ -11,11 +13,11 @@ function change(partition: number, resyncId: string | null, rows = ""): TableCha
   return { ...places[partition], resyncId, whole, record: { original: { offset: 5 } } } as unknown as TableChange;
 }
 
-function begun(partitionCount: number) {
+function begun(partitionCount: number, notices?: MemoryNoticeBoard) {
   const world = { nowMs: 1, hasUnread: false };
   const worker = { hasUnread: async (some: unknown[]) => some.map(() => world.hasUnread) };
   const deferred = new DeferredTruncates(
-    { assignment: () => places, worker } as unknown as CopyContext,
+    { assignment: () => places, worker, notices } as unknown as CopyContext,
     () => world.nowMs,
   );
   for (const { partition } of places) deferred.add(change(partition, "a"));
@@ -42,6 +44,18 @@ test("a task that may never get the last row waits until no more rows come", asy
   expect(await dueCount()).toBe(0);
   world.nowMs += quietMsMin;
   deferred.onChange(change(0, null));
+  expect(await dueCount()).toBe(2);
+});
+
+test("no task deletes while all other partitions wait for the last row too", async () => {
+  const board = new MemoryNoticeBoard();
+  const { dueCount, world } = begun(4, board);
+  const ofOthers = new CopyNotices(board);
+  for (const partition of [2, 3]) ofOthers.awaitReading({ topic: "orders", table: "orders", partition });
+  await ofOthers.store();
+  world.nowMs += quietMsMin;
+  expect(await dueCount()).toBe(0);
+  await ofOthers.withdraw(["reading"], { topic: "orders", partition: 3 });
   expect(await dueCount()).toBe(2);
 });
 

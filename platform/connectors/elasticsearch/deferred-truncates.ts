@@ -6,6 +6,7 @@
 import type { TopicPartition } from "@blumfeld/connect";
 import { groupBy } from "@blumfeld/core/base";
 import { topicPartitionKey } from "@blumfeld/core/model";
+import { subjectOf } from "../base/copy-notices.ts";
 import type { CopyContext, TableChange } from "../base/copy-watch.ts";
 import { resyncRowCountOf } from "../base/resync-end.ts";
 
@@ -16,7 +17,7 @@ interface Deferred {
   lastRowMs: number;
 }
 
-/** If another task may get the last row, a resync counts as ended when none of its rows has come for this long. */
+/** The other tasks get this long after the latest row to raise their notices, before a missing one means the end. */
 export const quietMsMin = 10_000;
 
 const keyOf = ({ partition, topic }: TopicPartition): string => topicPartitionKey(topic, partition);
@@ -60,7 +61,8 @@ export class DeferredTruncates {
       const { topic } = all[0]!.truncate;
       const own = assignment?.().filter((one) => one.topic === topic) ?? [];
       const isQuiet = all.every(({ lastRowMs }) => this.#nowMs() - lastRowMs >= quietMsMin);
-      const hasEnded = this.#endedIds.get(topic) === id || (isQuiet && own.length < partitionCountOf(topic));
+      const hasEnded =
+        this.#endedIds.get(topic) === id || (isQuiet && this.#hasEndedElsewhere(topic, own, partitionCountOf(topic)));
       if (!hasEnded) continue;
       const open = own.filter(({ partition }) =>
         all.some((one) => one.truncate.partition === partition && !one.isPassed),
@@ -69,6 +71,19 @@ export class DeferredTruncates {
       if (!hasMoreRows) due.push(...all.map(({ truncate }) => truncate));
     }
     return due;
+  }
+
+  /**
+   * Only one task gets the last row, and the tasks share nothing but their notices. That task withdraws those of its
+   * partitions, whereas after a failed resync every partition keeps its notice.
+   */
+  #hasEndedElsewhere(topic: string, own: readonly TopicPartition[], partitionCount: number): boolean {
+    const subjects = new Set(this.#context.notices?.list().map(({ subject }) => subject));
+    for (let partition = 0; partition < partitionCount; partition++) {
+      const isOwn = own.some((one) => one.partition === partition);
+      if (!isOwn && !subjects.has(subjectOf("reading", { topic, partition }))) return true;
+    }
+    return false;
   }
 
   /** Lowers the offsets that are to be committed to those of the truncates. */
