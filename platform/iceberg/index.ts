@@ -10,6 +10,7 @@ export { SnapshotRows } from "./reader/snapshot-rows.ts";
 export { returnToOffset } from "./recovery/return-to-offset.ts";
 export { missingFileInShare, missingFileOf } from "./table/missing-file.ts";
 export { type Marks, type Offsets, progressOf } from "./table/progress.ts";
+export { hasLostStaged } from "./table/staging.ts";
 export { Table, type TablePorts } from "./table/table.ts";
 export { KeyIndex } from "./writer/key-index.ts";
 export type { DecodedRow } from "./writer/row-files.ts";

@@ -72,6 +72,20 @@ test.each([true, false])(
   },
 );
 
+test.each([
+  [{ "blumfeld-staged-sink/any": "" }, [1, 2]],
+  [{ "blumfeld-staged-other/any": "" }, [1]],
+])("after an exact recovery that has left the properties %o, the table gets the rows %o", async (left, ids) => {
+  const lab = new TopicsLab();
+  for (const id of [1, 2]) {
+    lab.send(0, id);
+    await lab.run(byTopic);
+  }
+  await lab.setBack("a.t0", { [recoveryProperty]: "exact", ...left });
+  await lab.run(byTopic);
+  expect(await lab.ids("a.t0")).toEqual(ids);
+});
+
 test("of two tasks that bring a table its second topic, one is fenced", async () => {
   const lab = new TopicsLab();
   lab.send(0, 1);

@@ -5,7 +5,7 @@
 // warning that operators see until it is withdrawn.
 import { assert } from "@blumfeld/core/base";
 import { dayMs, hourMs } from "@blumfeld/core/java";
-import { type Batch, type Offsets, recoveryProperty, snapshotsMaxProperty } from "@blumfeld/iceberg";
+import { type Batch, hasLostStaged, type Offsets, recoveryProperty, snapshotsMaxProperty } from "@blumfeld/iceberg";
 import { FollowedTopic, type TopicMarks } from "./follow/followed-topic.ts";
 import { type Input, knownPartitions, otherRelatives, parseInputName, positionsIn } from "./input.ts";
 import type { Context, TableSink } from "./table-sink.ts";
@@ -80,10 +80,10 @@ export class TargetTable {
    */
   isLevelWith(partitions: readonly Pick<Input, "topic">[]): boolean {
     const topics = new Set([...this.offsets.keys()].map((name) => parseInputName(name).topic));
-    return (
-      !partitions.some(({ topic }) => topics.has(topic)) ||
-      (this.sink.metadata.properties[recoveryProperty] ?? "exact") === "exact"
-    );
+    if (!partitions.some(({ topic }) => topics.has(topic))) return true;
+    // Only a table that exists has offsets. A recovery drops a staging branch that has expired or lacks a file.
+    const { metadata, use } = this.sink.writer!.table.view;
+    return (metadata.properties[recoveryProperty] ?? "exact") === "exact" && !hasLostStaged(metadata, use);
   }
 
   /** Whether the table has had records of the input's topic. */

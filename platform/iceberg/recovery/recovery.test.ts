@@ -109,3 +109,24 @@ test("a SQL job gets its later commits, and once takes back those that its check
   await table.commit([9, "a"]);
   expect(await best()).toBe("exact");
 });
+
+test.each([true, false])(
+  "a state from within a staging goes back to before it (still staged: %s)",
+  async (isStaged) => {
+    const table = await StoredTable.create();
+    const { files, lab, store } = table;
+    await table.commit([1, "a"]);
+    const writer = await lab.writer();
+    await writer.commit({ ...(await lab.seal(writer, rowsOf([2]))), isStaged: true });
+    const wanted = await table.commit();
+    await writer.commit({ ...(await lab.seal(writer, rowsOf([3]))), isStaged });
+    await table.commit();
+    const best = async () => {
+      const { metadata, recovery } = (await statesNear(store, wanted, true))[0]!;
+      return [recovery, Object.keys(metadata.refs), metadata.snapshots.length];
+    };
+    expect(await best()).toEqual(["exact", ["main", "blumfeld-staged-sink"], 2]);
+    files.delete(wanted["metadata-location"]);
+    expect(await best()).toEqual(["earlier", ["main"], 1]);
+  },
+);

@@ -15,6 +15,7 @@ import {
   versionOf,
   writersOf,
 } from "../format/index.ts";
+import { stagingPrefix } from "../table/staging.ts";
 import { reshapedProperty } from "../table/table-view.ts";
 import { orMissing, readMetadataAt } from "./table-files.ts";
 
@@ -73,7 +74,8 @@ export async function statesNear(
   const asWanted = exact ?? rewound(newest, wanted);
   if (asWanted !== null) {
     const preferred = servesBetter(newest, asWanted) ? [{ ...states.shift()!, isPreferred: true }] : [];
-    states.unshift(...preferred, { metadata: asWanted, newestFile, recovery: "exact" });
+    const recovery = exact === null && isFollowedByStaged(newest, asWanted) ? "earlier" : "exact";
+    states.unshift(...preferred, { metadata: asWanted, newestFile, recovery });
   }
   return states
     .filter(({ metadata }) => isKept(headOf(metadata)))
@@ -96,6 +98,16 @@ function servesBetter(newest: TableMetadata, wanted: TableMetadata): boolean {
   return writersOf(newest).filter(isSqlJob).some(hasMadeAll);
 }
 
+/**
+ * Whether the commit after the wanted snapshot was staged. The catalog names only the readers' snapshot, so at the
+ * wanted moment its writer may already have been further on.
+ */
+function isFollowedByStaged(newest: TableMetadata, wanted: TableMetadata): boolean {
+  const next = historyOf(newest, "main").findLast((one) => sequenceOf(one) > sequenceOf(headOf(wanted)));
+  if (next === undefined) return Object.keys(newest.refs).some((name) => name.startsWith(stagingPrefix));
+  return !newest["snapshot-log"].some((one) => one["snapshot-id"] === next["snapshot-id"]);
+}
+
 /** Null if the file is missing, or was torn by the crash of its writer. */
 const intactMetadata = (store: Pick<Store, "read">, file: string): Promise<TableMetadata | null> =>
   orMissing(readMetadataAt(store, file)).catch((error: unknown) =>
@@ -109,8 +121,9 @@ function rewound(metadata: TableMetadata, wanted: WantedState): TableMetadata | 
     "timestamp-ms"
   ];
   const id = wanted.snapshot ?? String(log.findLast((one) => one["timestamp-ms"] <= (wantedMs ?? -1))?.["snapshot-id"]);
-  if (id === "-1" && Object.keys(metadata.refs).every((name) => name === "main"))
-    return keepingSnapshots(metadata, () => false);
+  // A staging branch has the writer's newest offsets, so it is taken back too.
+  const refs = Object.fromEntries(Object.entries(metadata.refs).filter(([name]) => !name.startsWith(stagingPrefix)));
+  if (id === "-1" && Object.keys(refs).every((name) => name === "main")) return keepingSnapshots(metadata, () => false);
   const head = metadata.snapshots.find((one) => String(one["snapshot-id"]) === id);
   if (head === undefined) return null;
   const headId = head["snapshot-id"];
@@ -119,7 +132,7 @@ function rewound(metadata: TableMetadata, wanted: WantedState): TableMetadata | 
     ...metadata,
     ...(isBeforeReshape && { "current-schema-id": head["schema-id"] ?? metadata["current-schema-id"] }),
     "current-snapshot-id": headId,
-    refs: { ...metadata.refs, main: { ...metadata.refs.main, type: "branch", "snapshot-id": headId } },
+    refs: { ...refs, main: { ...metadata.refs.main, type: "branch", "snapshot-id": headId } },
     "snapshot-log": log.slice(0, log.findLastIndex((one) => one["snapshot-id"] === headId) + 1),
   };
   // A writer may commit to another branch than `main`, which must not lose its head.

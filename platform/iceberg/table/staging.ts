@@ -22,11 +22,18 @@ import type { TableUse } from "./table-view.ts";
 /** Among the staged properties, this has the fingerprint of the staged schema. */
 const schemaProperty = "schema";
 
-const stagingBranchOf = ({ writer }: TableUse): string => `blumfeld-staged-${writer}`;
+/** The names of all writers' staging branches and staged properties begin with this. */
+export const stagingPrefix = "blumfeld-staged-";
+
+const stagingBranchOf = ({ writer }: TableUse): string => stagingPrefix + writer;
 const prefixOf = (use: TableUse): string => `${stagingBranchOf(use)}/`;
 
 export const hasStaged = (stored: TableMetadata, use: TableUse): boolean =>
   refOf(stored, stagingBranchOf(use)) !== undefined;
+
+/** Whether the staging branch was dropped, which leaves its properties and takes the writer's offsets back. */
+export const hasLostStaged = (metadata: TableMetadata, use: TableUse): boolean =>
+  !hasStaged(metadata, use) && stagedNamesOf(metadata, use).length > 0;
 
 /** The catalog chooses a new schema's id, so the commit that adds the schema can name it only by its content. */
 function fingerprintOf(schema: Schema): string {
