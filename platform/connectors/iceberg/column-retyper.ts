@@ -11,7 +11,7 @@ import {
   type TableMetadata,
   type Type,
 } from "@blumfeld/iceberg";
-import { fittedMemberTypes, fittingConverter } from "./records/fitted-types.ts";
+import { childSchemaOf, fittedMemberTypes, fittingConverter } from "./records/fitted-types.ts";
 import { isPinned, retypedSchema } from "./records/new-schemas.ts";
 import {
   commonType,
@@ -62,7 +62,8 @@ export class ColumnRetyper {
     const table = tableNow();
     for (const column of currentSchema(table.metadata).fields)
       for (const type of fittedMemberTypes(column.type, recordNameOf(column), data.schema, [data.value])) {
-        const isRetyped = await this.retype(table, column, type, { isFitting: true });
+        const fit = fittingConverter(column.type, type, childSchemaOf(data.schema, column));
+        const isRetyped = await this.retype(table, column, type, { fit });
         if (isRetyped) return this.fitTo(tableNow, data);
       }
   }
@@ -121,14 +122,14 @@ export class ColumnRetyper {
 
   /**
    * Gives a column another type, and converts its values in all rows. With `onlyIfNull`, it does so only if the column
-   * has nothing but nulls where the two types differ. `isFitting` says that the type is one of `fittedTypes`, so that
+   * has nothing but nulls where the two types differ. `fit` converts the values if the type is one of `fittedTypes`, where
    * the database has converted nothing. Resolves with false if the column stays as it is.
    */
   async retype(
     table: RetypedTable,
     column: Field,
     type: Type,
-    { isFitting = false, onlyIfNull = false } = {},
+    { fit, onlyIfNull = false }: { fit?: (stored: unknown) => unknown; onlyIfNull?: boolean } = {},
   ): Promise<boolean> {
     const attempt = `${column.id} ${typeText(type)}`;
     const isKey = [column, ...allFields(column.type)].some(({ id }) => table.keyIds.includes(id));
@@ -138,7 +139,7 @@ export class ColumnRetyper {
     if (this.#failedAttempts.has(attempt) || isPinned(table.metadata, column)) return false;
     if (isKey && !(table.mayChangeKey && canBeKey)) return false;
     // Except between numbers, the source's database may have converted the values differently, so the caller is told.
-    if (!onlyIfNull && !isFitting && !(isNumber(column.type) && isNumber(type)))
+    if (!onlyIfNull && fit === undefined && !(isNumber(column.type) && isNumber(type)))
       table.onGuess(column.name, column.type, type);
     let wasRetypedByOther = false;
     const isDone = await table.reshape((metadata) => {
@@ -150,9 +151,7 @@ export class ColumnRetyper {
       wasRetypedByOther = current === undefined;
       if (current === undefined) return null;
       const schema = retypedSchema(metadata, column.id, type);
-      const convert = isFitting
-        ? fittingConverter(column.type, type)
-        : storedConverter(current.type, schema.fields[at]!);
+      const convert = fit ?? storedConverter(current.type, schema.fields[at]!);
       const hasOnlyNulls = nullsTest(current.type, type);
       return {
         schema,

@@ -30,8 +30,13 @@ function insert(lab: ChangeLab, id: number, [schema, value]: Typed): void {
   lab.change("c", { id, value });
 }
 
-async function expectColumn(lab: ChangeLab, type: string, stored: readonly unknown[]): Promise<void> {
-  expect(lab.notices.list()).toEqual([]);
+async function expectColumn(
+  lab: ChangeLab,
+  type: string,
+  stored: readonly unknown[],
+  hasNotice = false,
+): Promise<void> {
+  expect(lab.said).toEqual(hasNotice ? [expect.stringContaining(`stores value as a ${type},`)] : []);
   expect(typeText(currentSchema(lab.metadata()).fields[1]!.type)).toBe(type);
   expect(await lab.shown()).toBe(stored.map((value, id) => String([id, value])).join(" "));
 }
@@ -46,6 +51,12 @@ test.each<[string, Typed[], string, unknown[]]>([
   ["a first number of 39 digits", [free(`${e(38)}`)], "string", [e(38)]],
   ["a list", [list(free("1")), list(free("1"), free("1e-20"))], "list<element:decimal(38,20)>", [e(20), [e(20), 1]]],
   ["NaN", [price("9.99"), word("NaN"), price("1.5")], "double", [9.99, "NaN", 1.5]],
+  [
+    "a whole and a long number",
+    [word("NaN"), price("2"), price(`${e(20)}.01`)],
+    "string",
+    ["NaN", "2.00", `${e(20)}.01`],
+  ],
   ["infinity and a long number", [word("-Infinity"), price(`${e(20)}.01`)], "string", ["-Infinity", `${e(20)}.01`]],
   [
     "times beyond a day",
@@ -57,7 +68,7 @@ test.each<[string, Typed[], string, unknown[]]>([
   const lab = new ChangeLab();
   for (const [id, value] of values.entries()) insert(lab, id, value);
   await lab.table(fitted);
-  await expectColumn(lab, type, stored);
+  await expectColumn(lab, type, stored, !type.includes("decimal"));
 });
 
 test("a table of an older set-up gets another scale, also during a resync", async () => {
@@ -84,4 +95,36 @@ test("a column of strings stays one until a resync", async () => {
   lab.resync("first", [{ id: 0, value: free("1")[1] }]);
   await lab.table(fitted);
   await expectColumn(lab, "decimal(38,18)", [e(18)]);
+});
+
+test("a key that has become a string still finds its row", async () => {
+  const lab = new ChangeLab();
+  const wide = numeric(65, 2);
+  lab.alter({ id: wide("0")[0], count: int });
+  for (const [count, id] of ["1.5", "2", `${e(40)}`, "1.5"].entries()) lab.change("u", { id: wide(id)[1], count });
+  lab.change("d", { id: wide("2")[1], count: 1 });
+  expect(await lab.table(fitted)).toBe(`1.50,3 ${e(40)}.00,2`);
+});
+
+test("a resync without the odd value ends the notice", async () => {
+  const lab = new ChangeLab();
+  for (const [id, value] of [word("NaN"), price("1")].entries()) insert(lab, id, value);
+  await lab.table(older);
+  await expectColumn(lab, "string", ["NaN", "1.00"], true);
+  lab.beginResync("first", [])({ id: 0, value: price("1")[1] });
+  await lab.table(older);
+  await expectColumn(lab, "decimal(38,2)", [100]);
+});
+
+test("a new column that begins with an odd value is reported, and the notice can be dismissed", async () => {
+  const lab = new ChangeLab();
+  lab.alter({ id: int });
+  lab.change("c", { id: 0 });
+  insert(lab, 1, list(time(86_400_000_000n)));
+  await lab.table(fitted);
+  expect(lab.said).toEqual([expect.stringContaining("stores value.element as a string,")]);
+  await lab.notices.withdraw(lab.notices.list()[0]!.subject);
+  insert(lab, 2, list(time(86_400_000_000n)));
+  await lab.table(fitted);
+  expect(lab.said).toEqual([]);
 });

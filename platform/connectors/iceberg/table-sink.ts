@@ -31,6 +31,7 @@ import {
 } from "@blumfeld/iceberg";
 import { resyncIdOf } from "../base/log-position.ts";
 import { ColumnRetyper, type RetypedTable } from "./column-retyper.ts";
+import { FallbackNotice } from "./fallback-notice.ts";
 import { ResentRows } from "./follow/resent-rows.ts";
 import type { IndexStore } from "./index-store.ts";
 import { type Lake, propertiesOfNewTable } from "./lake.ts";
@@ -78,6 +79,7 @@ export class TableSink {
   readonly #isKeyed: boolean;
   readonly #key: TableKey;
   readonly #retyper: ColumnRetyper;
+  readonly #fallbackNotice: FallbackNotice;
   /**
    * The values of the rows that were deleted for a change of their key. Such a change is a deletion and an insertion,
    * and the insertion lacks the large values.
@@ -100,6 +102,7 @@ export class TableSink {
     this.#isKeyed = isKeyed(context.settings);
     this.#key = new TableKey(name, this.#option("id-columns"), this.rules.nameKey);
     this.#retyper = new ColumnRetyper(this.rules);
+    this.#fallbackNotice = new FallbackNotice(name, this.rules, context.notices);
   }
 
   get metadata(): TableMetadata {
@@ -202,6 +205,7 @@ export class TableSink {
     const convert = rowConverter(struct, change.schema, { ...this.rules, keepsEmptyLists: false, onUnknown() {} });
     convert(change.value);
     const schema = withIdentifiers(struct, this.#isKeyed ? this.#key.idsIn(struct, change) : []);
+    await this.#fallbackNotice.announce(schema, change.schema);
     await this.#lake.catalog.create(this.name, {
       schema,
       "partition-spec": partitionSpec(partitionBy, schema),
@@ -496,11 +500,14 @@ export class TableSink {
   ): Promise<boolean> {
     await hooks.commit();
     const writer = this.#writer;
+    const planned = plan(writer.metadata);
+    if (planned !== null) await this.#fallbackNotice.announce(planned.schema, change.schema);
     const isDone = await reshape(writer.table, plan);
     if (isDone) this.#context.logger.info({ table: this.name }, "the table was written again with other columns");
     this.#dropKeys();
     writer.renew();
     if (this.#isKeyed) this.useKeys(change, keyNames ?? undefined);
+    await this.#fallbackNotice.settle(currentSchema(writer.metadata), change.schema);
     return isDone;
   }
 
@@ -508,10 +515,12 @@ export class TableSink {
   async #evolveFor(record: SinkRecord, change: Change, hooks: TaskHooks, mode: ConversionMode): Promise<void> {
     const rows = mode === "lenient" ? this.#lenientRows : this.#rows;
     const plan = (metadata: TableMetadata) => rows.evolved(metadata, change, hooks.samples());
-    if (plan(this.#writer.metadata) === null)
+    const planned = plan(this.#writer.metadata);
+    if (planned === null)
       throw new DataError("the value has fields for which no column can be made; give them one type");
     // A new column is hidden from readers only after the first commit of its resync.
     if (this.#writer.isTruncating && resyncIdOf(record) !== null) await hooks.commit();
+    await this.#fallbackNotice.announce(planned, change.schema);
     await this.#writer.evolve(plan);
     await this.#applyWithoutRetyping(record, change, hooks, mode);
   }

@@ -4,6 +4,7 @@
 import { Decimal, type Schema } from "@blumfeld/connect";
 import {
   childrenOf,
+  type Field,
   kindOf,
   nestedType,
   parametersOf,
@@ -12,9 +13,16 @@ import {
   type Type,
 } from "@blumfeld/iceberg/format";
 import { memberOf } from "../../base/log-position.ts";
-import { meaningOf } from "../../base/meanings.ts";
+import { decimalTextName, meaningOf } from "../../base/meanings.ts";
 import { numberCell } from "../../compare/cells.ts";
-import { decimalDigitsMax, decimalType, isWideDecimal, usualScale } from "./column-types.ts";
+import {
+  decimalDigitsMax,
+  decimalType,
+  isWideDecimal,
+  type TypeRules,
+  typeOfSchema,
+  usualScale,
+} from "./column-types.ts";
 import { clockText, isDecimal, primitiveConverter } from "./primitives.ts";
 
 /** Room before the point, so that a growing value does not cause a rewrite for each digit, and sums do not overflow. */
@@ -93,26 +101,55 @@ export function mayBeFitted(type: Type, schema: Schema): boolean {
   return type === "string" || type === "double" || (kindOf(type) === "decimal" && isWideDecimal(schema));
 }
 
+/** The schema of the values that go into a struct's field, or into a list's element. */
+export const childSchemaOf = (schema: Schema | null, child: Field): Schema | null =>
+  schema?.valueSchema ?? schema?.fields?.find(({ name }) => name === recordNameOf(child))?.schema ?? null;
+
+/** Describes the columns within `type` that are doubles or strings, although they would be decimals or times. */
+export function fallbacksIn(type: Type, schema: Schema | null, rules: TypeRules, path: string[] = []): string[] {
+  if (schema === null || kindOf(type) === "map") return [];
+  if (typeof type !== "string")
+    return childrenOf(type).flatMap((child) =>
+      fallbacksIn(child.type, childSchemaOf(schema, child), rules, [...path, child.name]),
+    );
+  if (kindOf(type) === "decimal" || !mayBeFitted(type, schema)) return [];
+  const isUsual = schema.name !== decimalTextName && type === typeOfSchema(schema, rules);
+  return isUsual ? [] : [`${path.join(".")} as a ${type}`];
+}
+
 type Convert = (stored: unknown) => unknown;
 
 /** Converts stored values for one of `fittedTypes`. The result is undefined if a digit would be lost. */
-export function fittingConverter(from: Type, to: Type): Convert {
+export function fittingConverter(from: Type, to: Type, schema: Schema | null): Convert {
   if (from === to) return (stored) => stored;
-  const convert = typeof from === "string" ? primitiveFitter(from, to as string) : nestedFitter(from, to);
+  const convert =
+    typeof from === "string" ? primitiveFitter(from, to as string, schema) : nestedFitter(from, to, schema);
   return (stored) => (stored === null ? null : convert(stored));
 }
 
-function primitiveFitter(from: string, to: string): Convert {
+function primitiveFitter(from: string, to: string, schema: Schema | null): Convert {
   if (from === "time") return (stored) => clockText(stored as bigint);
-  const convert = primitiveConverter(to, null);
+  const convert = to === "string" ? withDeclaredZeros(schema) : primitiveConverter(to, null);
   if (from === "double") return (stored) => convert(numberCell(String(stored)));
   const scale = parametersOf(from)[1]!;
   return (stored) => convert(numberCell(String(new Decimal(stored as bigint, scale))));
 }
 
-function nestedFitter(from: Type, to: Type): Convert {
+/** A stored number must get the text that later records give it, or their keys would no longer find its row. */
+function withDeclaredZeros(schema: Schema | null): (text: string) => string {
+  const scale = Number(schema?.parameters?.scale ?? 0);
+  return (text) => {
+    if (scale <= 0 || !/\d/.test(text)) return text;
+    const [whole, fraction = ""] = text.split(".");
+    return `${whole}.${fraction.padEnd(scale, "0")}`;
+  };
+}
+
+function nestedFitter(from: Type, to: Type, schema: Schema | null): Convert {
   const targets = childrenOf(to);
-  const converters = childrenOf(from).map(({ type }, at) => fittingConverter(type, targets[at]!.type));
+  const converters = childrenOf(from).map((child, at) =>
+    fittingConverter(child.type, targets[at]!.type, childSchemaOf(schema, child)),
+  );
   const isList = kindOf(from) === "list";
   return (stored) => {
     const parts = (stored as Row).map((part, at) => converters[isList ? 0 : at]!(part));
