@@ -60,7 +60,7 @@ export interface ConsumerOptions extends ClientOptions, GroupOptions {
    * as much memory, besides the batch that is being read and 1 KiB for each partition. Default 64 MiB.
    */
   readonly bufferBytes?: number;
-  /** The most messages that `poll` returns. Default 500. */
+  /** The most messages that `poll` returns. It returns fewer once they have 32 MiB. Default 500. */
   readonly pollRecordsMax?: number;
   /** Whether batches with a wrong checksum are refused. Default true. */
   readonly checkCrcs?: boolean;
