@@ -26,9 +26,10 @@ export class FallbackNotice {
     await this.#board?.raise({ subject: this.#subject, kind: "doubtful", text, table });
   }
 
-  /** Makes the notice agree with the columns that the table has after an attempt to change their types. */
+  /** Makes an open notice agree with the columns that the table has after an attempt to change their types. */
   async settle(columns: StructType, schema: Schema | null): Promise<void> {
+    if (!this.#board?.list().some(({ subject }) => subject === this.#subject)) return;
     if (fallbacksIn(columns, schema, this.#rules).length > 0) await this.announce(columns, schema);
-    else await this.#board?.withdraw(this.#subject);
+    else await this.#board.withdraw(this.#subject);
   }
 }

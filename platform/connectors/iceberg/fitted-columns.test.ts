@@ -128,3 +128,15 @@ test("a new column that begins with an odd value is reported, and the notice can
   await lab.table(fitted);
   expect(lab.said).toEqual([]);
 });
+
+test.each<[Typed, string, unknown[]]>([
+  [[schemaOf("float64"), 1.005], "double", [expect.stringContaining("may have converted it otherwise")]],
+  [[schemaOf("float64"), 1.5], "decimal(38,2)", []],
+])("a migration from doubles to decimals is not taken for fitting (%#)", async (former, type, said) => {
+  const lab = new ChangeLab();
+  insert(lab, 0, former);
+  await lab.table(fitted);
+  insert(lab, 1, price("2"));
+  await lab.table(fitted);
+  expect([typeText(currentSchema(lab.metadata()).fields[1]!.type), lab.said]).toEqual([type, said]);
+});

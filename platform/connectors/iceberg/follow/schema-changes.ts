@@ -4,7 +4,7 @@ import { currentSchema, type Field, recordNameOf, type TableMetadata, type Type,
 import { meaningOf } from "../../base/meanings.ts";
 import type { Change } from "../records/change.ts";
 import { typeOfSchema } from "../records/column-types.ts";
-import { mayBeFitted } from "../records/fitted-types.ts";
+import { isFittable, mayBeFitted } from "../records/fitted-types.ts";
 import { typeText } from "../records/retypes.ts";
 import type { TableRules } from "../records/table-rows.ts";
 
@@ -19,6 +19,8 @@ export interface ShapeMarks {
   readonly odd?: Readonly<Record<string, string>> | undefined;
   /** The order of the rows' fields, if it is not that of the columns. */
   readonly order?: readonly string[] | undefined;
+  /** The rows' decimals and times, if columns are fitted. A double or a string that is not among them was one at the source. */
+  readonly fittable?: readonly string[] | undefined;
 }
 
 /** A row and the table that it is compared with. The keys of the maps are names as `nameKey` normalizes them. */
@@ -37,7 +39,7 @@ interface Comparison {
 
 export interface SchemaChanges {
   /** The marks for the table as it is now. */
-  readonly marks: Pick<ShapeMarks, "odd" | "order">;
+  readonly marks: Pick<ShapeMarks, "fittable" | "odd" | "order">;
   /** What may be wrong in the older rows, a sentence for each column. */
   readonly warnings: string[];
   readonly retyped: { readonly column: Field; readonly type: Type }[];
@@ -58,12 +60,18 @@ interface RowField {
  * `mayBeFilled` says that adding such a column may have given the database's older rows a value, as it does for a
  * required column or one with a default. `text` is the type as a string, such as `long (io.debezium.time.MicroTime)`.
  */
-function fieldsOf({ schema, value }: Change, columns: Comparison["columns"], rules: TableRules): RowField[] {
+function fieldsOf(
+  { schema, value }: Change,
+  columns: Comparison["columns"],
+  rules: TableRules,
+  fittable: ShapeMarks["fittable"],
+): RowField[] {
   if (schema === null)
     return Object.keys(value as object).map((name) => ({ name, type: null, text: null, mayBeFilled: true }));
   return (schema.fields ?? []).map(({ name, schema: inner }) => {
     const stored = columns.get(rules.nameKey(name))?.type;
-    const isFitted = rules.isFitting && stored !== undefined && mayBeFitted(stored, inner);
+    const isFitted =
+      rules.isFitting && (fittable?.includes(name) ?? true) && stored !== undefined && mayBeFitted(stored, inner);
     const type = isFitted ? stored : typeOfSchema(inner, rules);
     // A time that is stored as a number may change its unit and keep its type.
     const unit = (type === "int" || type === "long") && meaningOf(inner) !== null ? ` (${inner.name})` : "";
@@ -101,13 +109,13 @@ function movedTowardEnd(names: readonly string[], former: readonly string[]): st
  */
 function comparisonOf(
   metadata: TableMetadata,
-  { columnId, odd = {} }: ShapeMarks,
+  { columnId, fittable, odd = {} }: ShapeMarks,
   change: Change,
   rules: TableRules,
 ): Comparison {
   const { isEvolving, nameKey } = rules;
   const columns = new Map(currentSchema(metadata).fields.map((column) => [nameKey(recordNameOf(column)), column]));
-  const fields = new Map(fieldsOf(change, columns, rules).map((field) => [nameKey(field.name), field]));
+  const fields = new Map(fieldsOf(change, columns, rules, fittable).map((field) => [nameKey(field.name), field]));
   const earlierDifferences = new Map(Object.entries(odd));
   const isKnown = (key: string): boolean => {
     if (earlierDifferences.has(key)) return true;
@@ -240,5 +248,8 @@ export function detectSchemaChanges(
   if (isLate) return { marks: { odd, order: marks.order }, warnings, retyped };
   if (change.schema === null) return { marks: { odd, order: undefined }, warnings, retyped };
   const { order, warnings: orderWarnings } = compareOrder(comparison, marks.order);
-  return { marks: { odd, order }, warnings: [...warnings, ...orderWarnings], retyped };
+  const fittable = rules.isFitting
+    ? change.schema.fields?.filter(({ schema }) => isFittable(schema)).map(({ name }) => name)
+    : undefined;
+  return { marks: { fittable, odd, order }, warnings: [...warnings, ...orderWarnings], retyped };
 }

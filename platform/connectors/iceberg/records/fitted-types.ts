@@ -93,6 +93,10 @@ export function fittedTo(type: Type, schema: Schema | null, value: unknown): Typ
   return best === undefined ? type : fittedTo(best, schema, value);
 }
 
+/** Whether a field has decimals or times, or lists of them. */
+export const isFittable = (schema: Schema): boolean =>
+  schema.type === "array" ? isFittable(schema.valueSchema!) : mayBeFitted("string", schema);
+
 /** Whether fitting may have given a field's column this type, which is then no sign of a migration. */
 export function mayBeFitted(type: Type, schema: Schema): boolean {
   if (typeof type !== "string")
