@@ -1,6 +1,6 @@
 // The connectors with which `blum lake add --database` keeps a whole database in the lake: one source, one sink for all
 // tables with a key, and one for those without. Does no I/O.
-import { changeBytesMax } from "@blumfeld/connect/api/resync.ts";
+import { changeBytesMax } from "@blumfeld/connect/client";
 import type { TableId } from "@blumfeld/connectors/cdc";
 import { converterOptions } from "./record-format.ts";
 import { inTopic, matchesTopic, routedTable, tableField } from "./topic-routes.ts";

@@ -130,7 +130,7 @@ function topicsOf({ prefix, sinks, source }: Setup, inventory: Inventory, option
 }
 
 function tablesOf({ sinks }: Setup, { connectors, tables, topics }: Inventory, options: RemovalOptions): Reasons {
-  const configs = sinks.flatMap((sink) => connectors.get(sink)?.config ?? []);
+  const configs = sinks.map((sink) => connectors.get(sink)?.config).filter((config) => config !== undefined);
   // A table names its writer only from its first commit on.
   const targets = configs.flatMap((config) => [
     config["iceberg.tables"],

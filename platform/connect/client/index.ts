@@ -1,4 +1,6 @@
 // Calls a Connect worker's REST API, and reads connectors from files.
+
+export { changeBytesMax } from "../api/resync.ts";
 export type { KeptLog, SourceTraces } from "../api/traces.ts";
 export { decodeWorkerState } from "../group/worker-protocol.ts";
 export type * from "../verify/verification.ts";

@@ -1,8 +1,8 @@
 // An index that forwards merged files finds the same rows as one that reads their keys.
 import { seededRandom } from "@blumfeld/core/base";
 import { MemoryStore } from "@blumfeld/state";
+import { testSeeds } from "@blumfeld/testing/support/test-seeds.ts";
 import { expect, test } from "vitest";
-import { testSeeds } from "../../../testing/support/test-seeds.ts";
 import { mergeFiles } from "../maintenance/merge.ts";
 import { FileMoves, waitingRowsMax } from "../table/file-moves.ts";
 import { idAndNote, range, rowsOf, TableLab } from "../test-support/table-lab.ts";

@@ -83,7 +83,8 @@ test("PostgreSQL's values arrive, and the named command repairs a row that its t
   await add("pg", url);
   await untilSelected("SELECT count(*) FROM blum.pg.files", "1");
   await blum("topic", "alter", "pg.public.files", "--set", "max.message.bytes=1000000");
-  const [before, after] = [randomBytes(16 * mebibyte), randomBytes(16 * mebibyte)];
+  const before = randomBytes(16 * mebibyte);
+  const after = randomBytes(16 * mebibyte);
   await client.query("UPDATE files SET body = $1", [before]);
   await client.query(`INSERT INTO odd VALUES (1e21, 100000000, 1 / 3.0, 'NaN', '24:00', '24:00+00', 'NaN', '-Infinity');
     UPDATE odd SET price = 2 WHERE id = 1;
@@ -117,7 +118,8 @@ test.each([
   const login = { host: "127.0.0.1", port: database.port, user: "blumfeld", password, database: "test" };
   const client = await mysql.createConnection({ ...login, allowPublicKeyRetrieval: true } as mysql.ConnectionOptions);
   await using _ = { [Symbol.asyncDispose]: () => client.end() };
-  const [before, after] = [randomBytes(16 * mebibyte), randomBytes(16 * mebibyte)];
+  const before = randomBytes(16 * mebibyte);
+  const after = randomBytes(16 * mebibyte);
   await client.query("CREATE TABLE odd (id int PRIMARY KEY, wide decimal(65, 30), clock time, body longblob)");
   await client.execute("INSERT INTO odd VALUES (1, 9.99, '12:00', ?)", [before]);
   await add(name, `${name}://blumfeld:${secret}@127.0.0.1:${database.port}/test?allowPublicKeyRetrieval=true`);
@@ -136,7 +138,8 @@ test("MongoDB's values arrive", async () => {
   // The test server's small cache refuses a document of this size.
   await database.client.db("admin").command({ setParameter: 1, wiredTigerEngineRuntimeConfig: "cache_size=2G" });
   const odd = database.client.db("test").collection("odd");
-  const [before, after] = [randomBytes(16_700_000), randomBytes(16_700_000)];
+  const before = randomBytes(16_700_000);
+  const after = randomBytes(16_700_000);
   await odd.insertOne({ price: new Decimal128("1.5"), far: 0.5, body: before });
   await add("mongo", database.uri.replace("/?", "/test?"));
   await untilSelected("SELECT md5(body) FROM blum.mongo.odd", md5(before));
