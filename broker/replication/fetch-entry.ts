@@ -408,6 +408,10 @@ export class FetchEntry {
       return this.delay(busyLogRetryMs);
     }
     if (step.kind === "truncate") return this.truncate(log, { offset: step.offset, isComplete: true });
+    // Only damage gives an epoch beyond the leader's, and the leader would refuse every fetch that names it.
+    const impossible = log.forCleaner.epochs.entries.find(({ epoch }) => epoch > position.leaderEpoch);
+    if (step.kind === "go-on" && impossible !== undefined)
+      return this.truncate(log, { offset: impossible.startOffset, isComplete: true });
     this.onDisk(() => {
       if (step.kind === "start-over") log.truncateFullyAndStartAt(step.offset as Offset);
       afterTruncation(position, log);

@@ -1,5 +1,5 @@
 // Tests that a replica whose log has gone back behind a removed tombstone copies the leader's log again.
-import { type Offset, RecordBatchBuilder } from "@blumfeld/core/model";
+import { batchAt, type Offset, RecordBatchBuilder } from "@blumfeld/core/model";
 import { ApiKey } from "@blumfeld/core/protocol";
 import { quietLogger } from "@blumfeld/testing/support/log/fixtures.ts";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
@@ -68,6 +68,20 @@ test.each([
   await cluster.restart(2);
   await inSync();
   expect([copies(), cluster.log(2, "users").forCleaner.removals.endOffset]).toEqual([[], removedEndOffset]);
+});
+
+test("a replica whose last epoch is beyond its leader's copies those records again", async () => {
+  const batch = new RecordBatchBuilder();
+  batch.append(1_700_000_000_000, "third", "active");
+  const bytes = batch.build();
+  bytes.writeBigInt64BE(3n, batchAt.baseOffset);
+  bytes.writeInt32BE(2 ** 26, batchAt.partitionLeaderEpoch);
+  await goBackTo(3);
+  cluster.log(2, "users").append(bytes, { origin: "replication", leaderEpoch: 2 ** 26, nowMs: 0 } as never);
+  cluster.log(2, "users").flush();
+  await cluster.restart(2);
+  await inSync();
+  expect(copies()).toEqual([bytes]);
 });
 
 test("the old log stays while the leader is damaged", async () => {
