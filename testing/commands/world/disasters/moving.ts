@@ -41,7 +41,8 @@ export async function replaceGuest({ lastOrderId, machine: { site }, users }: Wo
 export async function untilCopied(world: World, site: Site, kind: "standby" | "backup", name: string): Promise<void> {
   const nowMs = world.clocks.wallMs;
   const claim = new RegExp(`${name} is running.*? It is complete up to (\\S+Z)`);
-  const isComplete = (text: string): boolean => Date.parse(claim.exec(text)?.[1] ?? "") > nowMs;
+  const isComplete = (text: string): boolean =>
+    Date.parse(claim.exec(text)?.[1] ?? "") > nowMs && !text.includes("No offsets of groups are copied yet");
   const status = await poll(async () => (await site.blum(kind, "status")).output, isComplete);
   if (!isComplete(status)) throw new Error(`the ${kind} does not catch up: ${status}`);
 }
