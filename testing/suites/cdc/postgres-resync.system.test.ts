@@ -253,6 +253,8 @@ test("a transaction that has written before a reading and commits after it is no
   const shop = await open();
   await shop.sql(...tableT, "CREATE TABLE u (id int)");
   await using copy = await shop.copy("t").start();
+  // A reading waits for the transactions that were open when streaming began, so that must be over first.
+  await copy.resync("t");
   const late = await pool.connect();
   await late.query(`BEGIN; INSERT INTO ${shop.name}.u VALUES (1)`);
   await copy.resync("t");
