@@ -137,6 +137,8 @@ class ChangeTask implements SourceTask {
   }
 
   async skipOversized(record: SourceRecord, oversize: Oversize): Promise<boolean> {
+    // Only a copy of a table can be repaired by a resync. Other readers, such as those of an outbox, need each change.
+    if (!this.resyncs.isAutomatic) return false;
     const loss = oversizeLoss(record, oversize);
     if (loss === null) return false;
     this.#notices.lose(loss);

@@ -2,11 +2,11 @@ import { changeBytesMax, MemoryNoticeBoard, type Oversize, type SourceRecord } f
 import { expect, test } from "vitest";
 import { startChangeTask } from "./change-task.ts";
 
-async function noticeAfter(value: unknown, oversize: Partial<Oversize> = {}) {
+async function noticeAfter(value: unknown, oversize: Partial<Oversize> = {}, mode = "auto") {
   const notices = new MemoryNoticeBoard();
   const task = startChangeTask({
     reader: { run: async () => {} },
-    config: {},
+    config: { "blumfeld.resync.mode": mode },
     from: null,
     signal: new AbortController().signal,
     connector: "shop",
@@ -20,6 +20,10 @@ async function noticeAfter(value: unknown, oversize: Partial<Oversize> = {}) {
 }
 
 const source = { schema: "public", table: "pages" };
+
+test("in the mode manual no change is skipped", async () => {
+  expect(await noticeAfter({ op: "c", source }, {}, "manual")).toBeUndefined();
+});
 
 test("the repair of a large row raises the topic's limit first", async () => {
   expect(await noticeAfter({ op: "c", source })).toMatchObject({
