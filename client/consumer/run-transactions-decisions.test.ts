@@ -68,9 +68,16 @@ test("a message whose partition has a committed offset costs one transaction, an
   expect([await handle(), calls]).toEqual(["done", ["transaction"]]);
 });
 
+const losePartition = async (): Promise<void> => lost.abort(new Error("lost"));
+
+test("the handler is not called for a partition that was lost before its transaction began", async () => {
+  await losePartition();
+  await handle(async () => void calls.push("handler"));
+  expect(calls).toEqual(["transaction"]);
+});
+
 test("the new position of a partition that is lost is not waited for", async () => {
-  lost.abort(new Error("lost"));
-  expect([await handle(undefined, true), calls]).toEqual(["stop", ["transaction"]]);
+  expect([await handle(losePartition, true), calls]).toEqual(["stop", ["transaction"]]);
 });
 
 test.each([
@@ -107,8 +114,7 @@ describe("a handler that fails", () => {
   });
 
   test("is skipped without a commit if its partition is lost", async () => {
-    lost.abort(new Error("lost"));
-    expect(await handle(failing)).toBe("skip");
+    expect(await handle(() => losePartition().then(failing))).toBe("skip");
   });
 
   test("ends the run if the commit of its skip has an unknown fate", async () => {

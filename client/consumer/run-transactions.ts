@@ -151,6 +151,8 @@ export class TransactionalRun {
         if (call.state === "returned") void this.#failIfLeftOut(sent, committed);
         return sent;
       };
+      // The partition may have been lost while the transaction was prepared.
+      context.signal.throwIfAborted();
       await this.#callHandler(call, item, {
         send: send as Transaction["send"],
         sendOffsets: (offsets, group, options) => transaction.sendOffsets(offsets, group, options),
