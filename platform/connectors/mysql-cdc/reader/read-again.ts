@@ -52,7 +52,7 @@ export function tableRecordsOf(records: ChangeRecords, source: SourceFields): Ta
 
 /**
  * Sends all rows of a table again, on a connection of its own. Throws a RetriableError if the reading should begin
- * again, because the table was altered or dropped meanwhile.
+ * again, because the table was created, altered or dropped meanwhile.
  */
 export async function readAgain(parts: ResyncParts, id: TableId, reading: TableReading): Promise<void> {
   const { choice, logger, sessions } = parts.options;
@@ -110,10 +110,13 @@ async function read(
   const { options, progress } = parts;
   const { facts, formats, nowMs, records, source } = options;
   const sent = await progress.reach(await currentStart(connection, facts), reading.signal, () => reading.hold());
-  const found = (await findTables(connection)).find(
-    ({ database, name }) => database === id.namespace && name === id.name,
-  );
+  const findTable = async () =>
+    (await findTables(connection)).find(({ database, name }) => database === id.namespace && name === id.name);
+  const found = await findTable();
   const start = await snapshotAfter(sent, found, connection, options, reading.signal);
+  // The snapshot would replace the new table's first changes, although none of its rows would be read.
+  if (found === undefined && (await findTable()) !== undefined)
+    throw new RetriableError(`${id.namespace}.${id.name} was created while it was read again`);
   // A tombstone has no position, so that of its group's first record counts.
   reading.setSnapshotFilter((record, group) => isBefore(record.value === null ? group[0]! : record, start));
   const store = parts.scratchStore();
