@@ -59,6 +59,10 @@ test.each([
   expect(await complaints({ ...server, log_bin: "OFF" })).toContain(enableLog);
 });
 
+test("LOCK TABLES on another database is not enough", async () => {
+  expect(await complaints({}, { TABLE_ROWS: [["other", "a", "1"]] })).toContain("may lock neither");
+});
+
 test("the risk of locking many tables is announced", async () => {
   const many = { TABLE_ROWS: Array.from({ length: 17 }, () => ["shop", "a", "1"]) };
   const asRoot = { ...many, GRANTS: [["GRANT ALL PRIVILEGES ON *.* TO cdc"]] };

@@ -164,7 +164,11 @@ async function checkRights(
           ...(missing.join() === "SELECT" ? { nextStep: "SELECT on the connector's own databases is enough" } : {}),
         }),
   ];
-  if (!has(["RELOAD"]) && !grants.some((grant) => /^GRANT .*(LOCK TABLES|ALL PRIVILEGES).* ON .*\.\* /.test(grant)))
+  const lockable = grants
+    .flatMap((grant) => /^GRANT .*(?:LOCK TABLES|ALL PRIVILEGES).* ON `(.*)`\.\* /.exec(grant)?.[1] ?? [])
+    .map((database) => database.replaceAll("\\", ""));
+  const mayLockTables = tables.length > 0 && tables.every(({ database }) => lockable.includes(database));
+  if (!has(["RELOAD", "LOCK TABLES"]) && !mayLockTables)
     findings.push(
       lacking("warning", "rights", `${user} may lock neither the server nor tables for the beginning of a snapshot`, {
         sql: [`GRANT RELOAD ON *.* TO ${account};`],
