@@ -2,6 +2,7 @@
 import type { Config, Position, SourceDestinations, SourceRecord } from "@blumfeld/connect";
 import { MemoryNoticeBoard } from "@blumfeld/service";
 import { expect, test } from "vitest";
+import { resyncRowCountOf } from "../../base/resync-end.ts";
 import { type ReaderRun, startChangeTask } from "../task/change-task.ts";
 import { RecordQueue } from "../task/record-queue.ts";
 import type { KnownTable } from "./capture-state.ts";
@@ -40,6 +41,9 @@ interface Start {
   readonly from?: Position;
   readonly board?: MemoryNoticeBoard;
   readonly destinations?: SourceDestinations;
+  /** The sizes of the table's rows. The worker skips those above `bytesMax`. */
+  readonly sizes?: readonly number[];
+  readonly bytesMax?: number;
   /** Runs between the truncate record and the rows. */
   readonly meanwhile?: (run: ReaderRun, reading: TableReading) => Promise<unknown>;
 }
@@ -49,6 +53,8 @@ async function start({
   config = {},
   from = { at: 0 },
   meanwhile,
+  sizes = [1, 1],
+  bytesMax = 100_000,
   ...rest
 }: Start = {}) {
   const stop = new AbortController();
@@ -58,11 +64,11 @@ async function start({
     reading.setSnapshotFilter((_, [first]) => Number(first!.sourceOffset.at) <= 5);
     await reading.begin(record(name, "t", null), 2);
     // The truncate record is sent when the first row is read, and that row with the next.
-    const ids = [1, 2];
+    const ids = sizes.map((_, at) => at + 1);
     const { isRowsOnly } = run.resyncs.list().findLast(({ state }) => state === "reading")!;
-    if (!isRowsOnly) await reading.add(record(name, "r", ids.shift()!), 1);
+    if (!isRowsOnly) await reading.add(record(name, "r", ids.shift()!), sizes[0]!);
     await meanwhile?.(run, reading);
-    for (const id of ids) await reading.add(record(name, "r", id), 1);
+    for (const id of ids) await reading.add(record(name, "r", id), sizes[id - 1]!);
   };
   const reader = {
     async run(given: ReaderRun) {
@@ -95,7 +101,11 @@ async function start({
     do {
       await new Promise(setImmediate);
       run.queue.push([{ ...record("", "", null), sourceOffset: run.queue.lastOffset!, isOffsetOnly: true }], 0);
-      records.push(...(await task.poll()));
+      for (const polled of await task.poll()) {
+        const bytes = sizes[Number(polled.key) - 1] ?? 0;
+        if (bytes <= bytesMax) records.push(polled);
+        else await task.skipOversized!(polled, { topic: polled.topic, bytes, setting: "max.message.bytes", bytesMax });
+      }
     } while (!isDone());
   };
   return {
@@ -134,6 +144,22 @@ test("a table's later changes follow its rows, those that the rows contain are d
   const offsets = shop.records.map(({ sourceOffset }) => Number(sourceOffset.at));
   expect(offsets).toEqual(offsets.toSorted());
   expect(shop.board.list()).toEqual([]);
+});
+
+test.each([
+  [[1, 200_000, 2], 100_000, "1,3 of 2", "done"],
+  [[1, 2, 200_000], 100_000, "1,2 of 2", "done"],
+  [[200_000, 50_000, 60_000], 100_000, "3,2 of 2", "done"],
+  [[200_000], 100_000, "", "failed"],
+  [[2, 2], 1, "", "failed"],
+])("of rows with %j bytes, the end counts those that fit into %i", async (sizes, bytesMax, expected, state) => {
+  await using shop = await start({ sizes, bytesMax, config: { "blumfeld.resync.mode": "auto" } });
+  await shop.request("orders");
+  await shop.untilDone();
+  const rows = shop.records.filter(({ key }) => key !== null);
+  expect(rows.map((row) => [row.key, resyncRowCountOf(row)].filter(Boolean).join(" of ")).join()).toBe(expected);
+  expect(shop.task.resyncs!.list()).toMatchObject([{ state }]);
+  expect(shop.board.list().map(({ subject }) => subject)).toContain('rows of "public.orders": size');
 });
 
 const partial = (id: number, at: number) => record("orders", "u", id, at, { text: "__debezium_unavailable_value" });

@@ -243,6 +243,11 @@ export class Resyncs implements TableResyncs {
     this.#marks.onPolledAgain();
   }
 
+  /** Call this once for each record that the worker has skipped. */
+  onSkipped(record: SourceRecord): void {
+    this.#active?.reading.onSkipped(record);
+  }
+
   /** Returns the records of a poll with the state in their last offset. */
   withState(taken: readonly SourceRecord[]): readonly SourceRecord[] {
     return this.#marks.apply(taken);

@@ -17,8 +17,8 @@
 // *lacks values* if the log has omitted columns, such as large ones that did not change.
 
 import { type Header, type SourceRecord, schemaOf } from "@blumfeld/connect";
-import { assert, mebibyte } from "@blumfeld/core/base";
-import { resyncHeader } from "../../base/log-position.ts";
+import { assert, kibibyte, mebibyte } from "@blumfeld/core/base";
+import { resyncHeader, resyncIdOf } from "../../base/log-position.ts";
 import { pendingRows, resyncRowsHeader } from "../../base/resync-end.ts";
 import type { LockHolder } from "../task/lock-watch.ts";
 import type { RecordQueue } from "../task/record-queue.ts";
@@ -62,6 +62,8 @@ const heldBytesMax = 64 * mebibyte;
 const changedKeysMax = 1_000_000;
 /** An estimate, for the queue's bound. */
 const truncateBytes = 1000;
+/** The worker may skip a larger row for its size, so such a row ends a reading only if the table has no smaller one. */
+const smallRowBytesMax = 16 * kibibyte;
 
 /** JSON that also takes bigints. It serves to compare keys and to search values. */
 const textOf = (value: unknown): string =>
@@ -88,7 +90,8 @@ export class TableReading {
   #isInSnapshot: IsInSnapshot | null = null;
   #held: Held[] = [];
   #heldBytes = 0;
-  /** The truncate record or the latest row. Its headers depend on whether a further row follows. */
+  #skippedRows = 0;
+  /** The truncate record or the row that is kept for the end. Its headers depend on whether a further row follows. */
   #unsent: Pick<Held, "bytes" | "record"> | null = null;
   /** Set while the log waits because too many changes are held. */
   #room: { readonly promise: Promise<void>; readonly resume: () => void } | null = null;
@@ -160,6 +163,8 @@ export class TableReading {
     this.signal.throwIfAborted();
     this.rows++;
     if (!isRowsOnly) {
+      if (this.rows > 1 && bytes > Math.max(smallRowBytesMax, this.#unsent!.bytes))
+        return this.#send(row, this.#headersOf(row), bytes);
       const room = this.#sendUnsent(this.rows === 1 ? pendingRows : null);
       this.#unsent = { record: row, bytes };
       return room;
@@ -185,7 +190,17 @@ export class TableReading {
     if (this.#unsent === null) return;
     await flush();
     this.signal.throwIfAborted();
-    await this.#sendUnsent(this.rows === 0 ? null : String(this.rows));
+    const skippedBefore = this.#skippedRows;
+    await this.#sendUnsent(this.rows === 0 ? null : String(this.rows - skippedBefore));
+    if (this.#unsent.bytes <= smallRowBytesMax && skippedBefore === 0) return;
+    await flush();
+    if (this.#skippedRows > skippedBefore)
+      throw new Error("even its smallest row is too large for Kafka; blum notice list shows the limit and the repair");
+  }
+
+  /** Call this for a record that the worker has skipped, so that the sinks do not wait for it. */
+  onSkipped(record: SourceRecord): void {
+    if (resyncIdOf(record) === this.#options.id) this.#skippedRows++;
   }
 
   /** `rows` is the value of the header that marks both ends of the reading, or null for a record without it. */

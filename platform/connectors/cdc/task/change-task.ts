@@ -143,6 +143,7 @@ class ChangeTask implements SourceTask {
     if (loss === null) return false;
     this.#notices.lose(loss);
     await this.#notices.store();
+    this.resyncs.onSkipped(record);
     return true;
   }
 
