@@ -6,6 +6,12 @@ import type { Context } from "./table-sink.ts";
 
 const warnedFieldsMax = 100;
 
+/** Whether a decimal that no single type of Iceberg holds gets a decimal column, whose scale follows its values. */
+export const narrowsDecimals = (settings: Context["settings"]): boolean =>
+  settings.get("iceberg.tables.evolve-schema-enabled") &&
+  settings.get("iceberg.tables.database-types-enabled") &&
+  settings.get("iceberg.tables.fitted-types-enabled");
+
 /**
  * Collects these rules for one table. `nameKey` normalizes a name for comparison. `isPlaceholder` recognizes what a
  * database's source sends in place of an unchanged value. `onUnknown` warns once of each field that has no column.
@@ -16,14 +22,13 @@ export function tableRules(table: string, { logger, settings }: Context): TableR
   const hasJsonTypes = settings.get("iceberg.tables.json-types-enabled");
   const hasDatabaseTypes = settings.get("iceberg.tables.database-types-enabled");
   const mayFit = isEvolving && hasDatabaseTypes;
-  const narrowsDecimals = mayFit && settings.get("iceberg.tables.fitted-types-enabled");
   return {
     nameKey: settings.get("iceberg.tables.schema-case-insensitive") ? (one) => one.toLowerCase() : (one) => one,
     isEvolving,
     isAllOptional: settings.get("iceberg.tables.schema-force-optional"),
     hasDatabaseTypes,
-    narrowsDecimals,
-    isFitting: narrowsDecimals || (mayFit && settings.get("iceberg.tables.follow-source-enabled")),
+    narrowsDecimals: narrowsDecimals(settings),
+    isFitting: narrowsDecimals(settings) || (mayFit && settings.get("iceberg.tables.follow-source-enabled")),
     hasIsoTimes: hasJsonTypes,
     // An empty list is stored as a list of strings. That is a guess, and only schema evolution can correct it later.
     keepsEmptyLists: hasJsonTypes && isEvolving,

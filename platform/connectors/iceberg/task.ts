@@ -33,6 +33,7 @@ import { router } from "./routes.ts";
 import { rowRemovals } from "./row-removals.ts";
 import { isKeyed } from "./settings.ts";
 import { TableInputs } from "./table-inputs.ts";
+import { narrowsDecimals } from "./table-rules.ts";
 import { type Context, TableSink, type TaskHooks } from "./table-sink.ts";
 import { TargetTable } from "./target-table.ts";
 
@@ -80,7 +81,8 @@ export class IcebergSinkTask implements SinkTask {
     this.#route = router(context);
     this.#tableInputs = new TableInputs(context);
     this.#removalOf = rowRemovals(context);
-    this.#changeOf = isKeyed(settings) ? (record) => keyedChange(record, cdcField) : appended;
+    const hasDecimals = narrowsDecimals(settings);
+    this.#changeOf = isKeyed(settings) ? (record) => keyedChange(record, cdcField, hasDecimals) : appended;
     this.#logOrder = isKeyed(settings) ? new LogOrder(context) : null;
     for (const name of settings.get("iceberg.tables"))
       this.#targets.set(name, new TargetTable(new TableSink(name, context, lake), context));

@@ -145,6 +145,9 @@ test("MongoDB's values arrive", async () => {
   await untilSelected("SELECT md5(body) FROM blum.mongo.odd", md5(before));
   await odd.updateOne({}, { $set: { body: after } });
   await odd.insertOne({ price: new Decimal128("0.125"), far: Number.NaN });
-  await untilSelected("SELECT sum(price::decimal)::text, max(md5(body)) FROM blum.mongo.odd", `1.625,${md5(after)}`);
+  await untilSelected(
+    "SELECT sum(price)::text, max(md5(body)) FROM blum.mongo.odd",
+    `1.625000000000000000,${md5(after)}`,
+  );
   await expectEqual("mongo.odd");
 });

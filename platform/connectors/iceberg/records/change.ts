@@ -2,8 +2,10 @@
 import { DataError, type Schema, type SchemaAndValue, type SinkRecord } from "@blumfeld/connect";
 import { fieldOf, isFields, perSchema } from "@blumfeld/connect/data";
 import { parseDocument, plainDocument } from "@blumfeld/connect/documents";
+import { isJsonObject } from "@blumfeld/core/json";
 import { memberOf } from "../../base/log-position.ts";
 import { DecodedJson } from "./decoded-json.ts";
+import { decimalOf } from "./primitives.ts";
 
 /** For a deletion, the value is the deleted row, or null if only the record's key names it. */
 export interface Change extends SchemaAndValue {
@@ -84,10 +86,23 @@ export function namesRemoval(value: unknown, path: string): boolean {
   return operation === "delete" || operation === "truncate";
 }
 
-/** Parses a document in MongoDB's JSON into plain values. `place` says in the error where the text came from. */
-function documentIn(text: string, place: string): unknown {
+/** A Decimal128 as a number. One whose exponent is beyond all numeric columns stays a string. */
+const numberOfDecimal128 = (text: string): unknown => (/\d/.test(text) ? (decimalOf(text) ?? text) : Number(text));
+
+/**
+ * Parses a document in MongoDB's JSON into plain values. `place` says in the error where the text came from. With
+ * `hasDecimals`, a top-level Decimal128 is a number and not a string.
+ */
+function documentIn(text: string, place: string, hasDecimals = false): unknown {
   try {
-    return plainDocument(parseDocument(text));
+    const json = parseDocument(text);
+    const document = plainDocument(json) as Record<string, unknown>;
+    if (hasDecimals && isJsonObject(json))
+      for (const [name, field] of json) {
+        const digits = isJsonObject(field) && field.get("$numberDecimal");
+        if (typeof digits === "string") document[name] = numberOfDecimal128(digits);
+      }
+    return document;
   } catch (cause) {
     throw new DataError(`${place} is not a valid document of MongoDB: ${(cause as Error).message}`, { cause });
   }
@@ -108,11 +123,16 @@ export function documentKey(key: unknown): SchemaAndValue {
  * The change for an envelope of MongoDB, which has the document as JSON in `after`. A write without a document becomes
  * the operation "unknown": the document has changed, but the record does not say how.
  */
-function documentChange(operation: Change["operation"], after: unknown, givenKey: unknown): Change {
+function documentChange(
+  operation: Change["operation"],
+  after: unknown,
+  givenKey: unknown,
+  hasDecimals: boolean,
+): Change {
   const key = documentKey(givenKey);
   if (operation !== "write" || typeof after !== "string")
     return { operation: operation === "write" ? "unknown" : operation, kind: "document", key, ...noKey };
-  const value = Object.assign(documentIn(after, "the field after") as object, key.value);
+  const value = Object.assign(documentIn(after, "the field after", hasDecimals) as object, key.value);
   return { operation, kind: "document", key, schema: null, value };
 }
 
@@ -128,7 +148,7 @@ export function appended({ value, valueSchema: schema }: SinkRecord): Change | n
  * from a database's table, and "plain" if its origin is unknown. A `DecodedJson` is a value that was decoded straight
  * into the table's columns, and is parsed only on demand.
  */
-export function keyedChange(record: SinkRecord, cdcField: string): Change {
+export function keyedChange(record: SinkRecord, cdcField: string, hasDecimals = false): Change {
   const { keySchema, value, valueSchema: schema } = record;
   const key = { schema: keySchema, value: record.key };
   if (!isEnvelope(value)) {
@@ -140,7 +160,7 @@ export function keyedChange(record: SinkRecord, cdcField: string): Change {
     return { operation: cdcField === "" ? "write" : operationAt(value, cdcField), kind, key, schema, value };
   }
   const operation = operationAt(value, "op");
-  if (isOfMongodb(value)) return documentChange(operation, value.after, record.key);
+  if (isOfMongodb(value)) return documentChange(operation, value.after, record.key, hasDecimals);
   const row = operation === "delete" ? value.before : value.after;
   return { operation, kind: "row", key, schema: schema && rowSchemaOf(schema), value: row ?? null };
 }

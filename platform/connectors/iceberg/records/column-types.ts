@@ -13,13 +13,13 @@ export interface InferenceRules {
   readonly hasIsoTimes?: boolean | undefined;
   /** Whether a list without elements is one of strings, until its first element shows another type. */
   readonly keepsEmptyLists?: boolean | undefined;
+  /** Whether a decimal that may have more digits than Iceberg's begins as a decimal of at most `usualScale`. */
+  readonly narrowsDecimals?: boolean;
 }
 
 export interface TypeRules extends InferenceRules {
   readonly isAllOptional: boolean;
   readonly hasDatabaseTypes: boolean;
-  /** Whether a decimal that may have more digits than Iceberg's begins as a decimal of at most `usualScale`. */
-  readonly narrowsDecimals?: boolean;
 }
 
 const depthMax = 32;
@@ -151,7 +151,7 @@ export function typeOfValue(
   if (typeof value === "string" || typeof value === "boolean") return typeof value;
   if (value instanceof Uint8Array) return "binary";
   if (value instanceof Date) return "timestamptz";
-  if (value instanceof Decimal) return decimalType(value.scale);
+  if (value instanceof Decimal) return decimalType(rules.narrowsDecimals ? usualScale : value.scale);
   if (Array.isArray(value)) {
     const elements = [value, ...samples.filter(Array.isArray)].flat();
     const typeOfElement = (element: unknown) => typeOfValue(element, elements, rules, depth + 1);

@@ -45,8 +45,17 @@ function numberTypes(present: number, texts: readonly string[]): string[] {
   return [...new Set([roomy, nearest].map(decimalType)), "string"];
 }
 
+/** Without a schema, as in a document, decimals share their column with integers and doubles. */
+function meetsDecimal(type: string, value: unknown): boolean {
+  if (value instanceof Decimal) return /^(decimal|double|long)/.test(type);
+  return type.startsWith(`decimal(${decimalDigitsMax},`) && (typeof value === "number" || typeof value === "bigint");
+}
+
 function primitiveTypes(type: string, schema: Schema | null, values: readonly unknown[]): string[] {
-  const isNumber = schema !== null && isDecimal(schema) && /^(decimal|double)/.test(type);
+  const isNumber =
+    schema === null
+      ? values.every((value) => meetsDecimal(type, value))
+      : isDecimal(schema) && /^(decimal|double)/.test(type);
   const isTime = type === "time" && meaningOf(schema)?.kind === "time";
   const holdsAll = (candidate: string): boolean =>
     !values.map(primitiveConverter(candidate, schema)).includes(undefined);
@@ -134,7 +143,7 @@ export function fittingConverter(from: Type, to: Type, schema: Schema | null): C
 function primitiveFitter(from: string, to: string, schema: Schema | null): Convert {
   if (from === "time") return (stored) => clockText(stored as bigint);
   const convert = to === "string" ? withDeclaredZeros(schema) : primitiveConverter(to, null);
-  if (from === "double") return (stored) => convert(numberCell(String(stored)));
+  if (kindOf(from) !== "decimal") return (stored) => convert(numberCell(String(stored)));
   const scale = parametersOf(from)[1]!;
   return (stored) => convert(numberCell(String(new Decimal(stored as bigint, scale))));
 }

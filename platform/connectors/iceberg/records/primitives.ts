@@ -33,7 +33,7 @@ export function clockConverter(schema: Schema | null): Convert | null {
 }
 
 /** A number, a bigint or a string of digits as a Decimal. Undefined for other values. */
-function decimalOf(value: unknown): Decimal | undefined {
+export function decimalOf(value: unknown): Decimal | undefined {
   if (value instanceof Decimal) return value;
   const text = typeof value === "object" ? "" : String(value);
   return text.length <= digitsMax && decimalParts(text, digitsMax) !== null ? Decimal.parse(text) : undefined;

@@ -15,6 +15,7 @@ test.for<readonly [readonly string[], unknown, string | null]>([
   [["int", "long", "double"], 9007199254740993n, "9007199254740993"],
   [["int", "string"], 7, "7"],
   [["int", "string"], "7", '"7"'],
+  [["int", "decimal"], new BSON.Decimal128("1.50"), "1.5"],
   [["string"], null, null],
   [["date"], new Date(1), "1000"],
   [["binData"], Buffer.of(0, 255), "0x00ff"],

@@ -24,7 +24,7 @@ const types = new Map<number, { readonly name: string; readonly schema: Schema }
   [BSONType.date, { name: "date", schema: timestamp() }],
   [BSONType.int, { name: "int", schema: number }],
   [BSONType.long, { name: "long", schema: number }],
-  [BSONType.decimal, { name: "decimal", schema: text }],
+  [BSONType.decimal, { name: "decimal", schema: number }],
 ]);
 
 /**
