@@ -9,7 +9,7 @@ export { type ChangedRows, type ChangePosition, readChanges } from "./reader/cha
 export { SnapshotRows } from "./reader/snapshot-rows.ts";
 export { returnToOffset } from "./recovery/return-to-offset.ts";
 export { missingFileInShare, missingFileOf } from "./table/missing-file.ts";
-export { type Marks, type Offsets, progressOf } from "./table/progress.ts";
+export { type Marks, type Offsets, progressOf, undoneOffsets } from "./table/progress.ts";
 export { hasLostStaged } from "./table/staging.ts";
 export { Table, type TablePorts } from "./table/table.ts";
 export { KeyIndex } from "./writer/key-index.ts";

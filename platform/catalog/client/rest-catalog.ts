@@ -14,7 +14,7 @@ import {
   type TableMetadata,
   TableProblem,
 } from "@blumfeld/iceberg/format";
-import { formerUrlsProperty } from "../stores/locations.ts";
+import { listsByWriterProperty } from "../stores/locations.ts";
 import { CatalogLogin } from "./login.ts";
 import { TableResponses } from "./table-responses.ts";
 
@@ -148,13 +148,14 @@ export class RestCatalog {
     return names.sort();
   }
 
-  /** The tables of a writer in a catalog of Blumfeld that is a copy of another. Any other catalog has none. */
-  async recoveredTables(writer: string): Promise<string[]> {
-    if ((await this.properties())[formerUrlsProperty] === undefined) return [];
+  /** The tables that a writer has committed to. Only Blumfeld's catalog knows them, so any other has none. */
+  async writtenTables(writer: string): Promise<string[]> {
+    if ((await this.properties())[listsByWriterProperty] === undefined) return [];
     const names: string[] = [];
-    for (const namespace of await this.namespaces()) {
+    // Somebody may drop a namespace meanwhile, which then had no tables.
+    for (const namespace of await this.namespaces([], [404])) {
       const path = `${await this.#namespacePath(namespace)}/tables?writer=${encodeURIComponent(writer)}&`;
-      for await (const { identifiers = [] } of this.#pages(path))
+      for await (const { identifiers = [] } of this.#pages(path, [404]))
         names.push(...identifiers.map(({ name }) => [...namespace, name].join(".")));
     }
     return names;
@@ -168,26 +169,27 @@ export class RestCatalog {
     return names;
   }
 
-  /** The namespaces below `parent`, at all depths. */
-  async namespaces(parent: readonly string[] = []): Promise<(readonly string[])[]> {
+  /** The namespaces below `parent`, at all depths. `expected`: the statuses that are no failure. */
+  async namespaces(parent: readonly string[] = [], expected: readonly number[] = []): Promise<(readonly string[])[]> {
     const found: (readonly string[])[] = [];
-    for await (const inner of this.#children(parent)) found.push(inner, ...(await this.namespaces(inner)));
+    for await (const inner of this.#children(parent, expected))
+      found.push(inner, ...(await this.namespaces(inner, expected)));
     return found;
   }
 
   /** The namespaces directly below `parent`. */
-  async *#children(parent: readonly string[]): AsyncGenerator<readonly string[]> {
+  async *#children(parent: readonly string[], expected: readonly number[] = []): AsyncGenerator<readonly string[]> {
     const namespacesPath = await this.#namespacePath([]);
     const listingPath = `${namespacesPath}?${parent.length > 0 ? `parent=${this.#encodedNamespace(parent)}&` : ""}`;
-    for await (const { namespaces = [] } of this.#pages(listingPath))
+    for await (const { namespaces = [] } of this.#pages(listingPath, expected))
       yield* namespaces.filter((inner) => inner.length > parent.length);
   }
 
   /** The pages of a listing. `start` is its path, and ends with `?` or `&`. */
-  async *#pages(start: string): AsyncGenerator<Body> {
+  async *#pages(start: string, expected: readonly number[] = []): AsyncGenerator<Body> {
     let token = "";
     do {
-      const page = await this.#call("GET", `${start}pageToken=${encodeURIComponent(token)}`);
+      const page = await this.#call("GET", `${start}pageToken=${encodeURIComponent(token)}`, null, expected);
       yield page;
       token = page["next-page-token"] ?? "";
     } while (token !== "");

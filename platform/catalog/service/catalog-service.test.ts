@@ -42,7 +42,7 @@ test("the client creates, changes and lists a table over HTTP", async () => {
 
 test("the configuration lists the endpoints in the specification's form", async () => {
   const { body } = await (await CatalogLab.start()).ask("GET", "/config");
-  expect(body).toMatchObject({ defaults: {}, overrides: {} });
+  expect(body).toMatchObject({ defaults: {}, overrides: { "blumfeld.lists-by-writer": "true" } });
   expect(body.endpoints).toContain("POST /v1/{prefix}/namespaces/{namespace}/tables/{table}");
 });
 

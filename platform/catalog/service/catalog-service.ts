@@ -16,7 +16,7 @@ import {
   type TableRecord,
   TopicTable,
 } from "@blumfeld/service";
-import { formerUrlsProperty, servesFilesProperty } from "../stores/index.ts";
+import { formerUrlsProperty, listsByWriterProperty, servesFilesProperty } from "../stores/index.ts";
 import { Call, type CatalogParts } from "./call.ts";
 import { catalogErrorOf, errorBody, refusal } from "./errors.ts";
 import { FileAccess } from "./file-access.ts";
@@ -126,7 +126,7 @@ async function start(context: Context): Promise<StartedService> {
     const formerUrls = tableOwners.formerUrls.join();
     return {
       defaults: { ...defaults, ...((identity.isCopy || formerUrls !== "") && { [formerUrlsProperty]: formerUrls }) },
-      overrides: {},
+      overrides: { [listsByWriterProperty]: "true" },
       endpoints,
     };
   });

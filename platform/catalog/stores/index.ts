@@ -4,6 +4,7 @@ export {
   formerUrlsProperty,
   isBelow,
   isInFolder,
+  listsByWriterProperty,
   localPath,
   objectOf,
   readOnlyProperty,

@@ -93,3 +93,5 @@ export const isInFolder = (location: string): boolean =>
 export const readOnlyProperty = "blumfeld.read-only";
 /** The property of a catalog's configuration with the addresses of the catalogs of which it is a copy. */
 export const formerUrlsProperty = "blumfeld.former-urls";
+/** Set by a catalog whose listing of tables takes the parameter `writer`. Others would ignore it, and list all. */
+export const listsByWriterProperty = "blumfeld.lists-by-writer";

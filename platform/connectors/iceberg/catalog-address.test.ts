@@ -22,7 +22,7 @@ async function catalog(status: number, body: object = {}) {
 test("a writer that names the original's catalog reaches the copy's, and waits for a read-only table", async () => {
   const table = { metadata: blankMetadata, config: { "blumfeld.read-only": "taken over" } };
   const original = await catalog(200, { ...table, metadata: { ...blankMetadata, location: "/original" } });
-  const defaults = { "blumfeld.former-urls": original.url };
+  const defaults = { "blumfeld.former-urls": original.url, "blumfeld.lists-by-writer": "true" };
   const home = await catalog(200, { ...table, defaults, namespaces: [["a"]], identifiers: [{ name: "b" }] });
   const worker = { catalog: () => home, requirePlace: async () => {} };
   const config = { "iceberg.catalog.uri": `${original.url}/` };
@@ -31,7 +31,7 @@ test("a writer that names the original's catalog reaches the copy's, and waits f
   onTestFinished(() => void [writing, reading].map((lake) => lake.close()));
   await expect(writing.catalog.load("a.b")).rejects.toThrow("taken over");
   expect((await reading.catalog.load("a.b"))?.metadata.location).toBe("/original");
-  expect([await writing.recoveredTables?.("sink"), await reading.recoveredTables?.("sink")]).toEqual([["a.b"], []]);
+  expect([await writing.writtenTables?.("sink"), await reading.writtenTables?.("sink")]).toEqual([["a.b"], []]);
 });
 
 test("only a catalog that may be the original has to wait for the worker's", async () => {

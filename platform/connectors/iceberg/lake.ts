@@ -23,8 +23,8 @@ import { optionsBelow } from "./settings.ts";
 export interface Lake extends TablePorts {
   /** `name` is unique for the table and its writer. */
   openIndex(name: string): IndexStore;
-  /** The writer's tables that have come through a switch or a restore, and so may lack what its group has passed. */
-  recoveredTables?(writer: string): Promise<string[]>;
+  /** The tables that the writer has committed to, as far as the catalog knows them. */
+  writtenTables?(writer: string): Promise<string[]>;
   close(): void;
 }
 
@@ -115,7 +115,7 @@ export async function openLake(
       commit: (name, commit) => rest.commit(name, commit),
     },
     names: rest,
-    recoveredTables: (writer) => rest.recoveredTables(writer),
+    writtenTables: (writer) => rest.writtenTables(writer),
     clock: systemClock,
     timers: systemTimers,
     random: systemRandom,

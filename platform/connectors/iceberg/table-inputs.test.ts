@@ -81,9 +81,53 @@ test.each([
     lab.send(0, id);
     await lab.run(byTopic);
   }
-  await lab.setBack("a.t0", { [recoveryProperty]: "exact", ...left });
+  // Unlike a rollback, the loss of a staging branch leaves no later offsets in the table's own properties.
+  const offsets = { "blumfeld.offsets.sink": '{"t0/id":{"0":1}}' };
+  await lab.setBack("a.t0", { [recoveryProperty]: "exact", ...offsets, ...left });
   await lab.run(byTopic);
   expect(await lab.ids("a.t0")).toEqual(ids);
+});
+
+async function rolledBack(config: Record<string, string>): Promise<TopicsLab> {
+  const lab = new TopicsLab();
+  for (const id of [1, 2, 3]) {
+    for (const partition of [0, 1]) lab.send(partition, id);
+    await lab.run(config);
+  }
+  await lab.setBack("a.t1");
+  return lab;
+}
+
+test.each([byTopic, byField])("a rollback while the sink is stopped is found at its start (%#)", async (config) => {
+  const lab = await rolledBack(config);
+  await lab.run(config);
+  expect([...(await lab.ids("a.t0")), ...(await lab.ids("a.t1"))]).toEqual([1, 2, 3, 1, 2, 3]);
+  expect(lab.metadata("a.t1").properties["blumfeld.undone.sink"]).toBeUndefined();
+});
+
+test.each([byTopic, byField])("in another catalog, the table's next record finds it (%#)", async (config) => {
+  const lab = await rolledBack(config);
+  lab.listsTables = false;
+  for (const partition of [0, 1]) lab.send(partition, 4);
+  await lab.run(config);
+  expect([...(await lab.ids("a.t0")), ...(await lab.ids("a.t1"))]).toEqual([1, 2, 3, 4, 1, 2, 3, 4]);
+});
+
+test("a task that takes over a partition finds the rollback of its table", async () => {
+  const lab = await rolledBack(byTopic);
+  const worker = await lab.start(byTopic, [0]);
+  await worker.assign(1);
+  await worker.catchUp();
+  expect(await lab.ids("a.t1")).toEqual([1, 2, 3]);
+});
+
+test("a rollback is still found after a crash in the middle of catching up", async () => {
+  const lab = await rolledBack(byTopic);
+  await (await lab.start(byTopic, [0, 1])).commit([1], 1);
+  expect(await lab.ids("a.t1")).toEqual([1, 2]);
+  await lab.run(byTopic);
+  expect(await lab.ids("a.t1")).toEqual([1, 2, 3]);
+  expect(lab.metadata("a.t1").properties["blumfeld.undone.sink"]).toBe("{}");
 });
 
 test("of two tasks that bring a table its second topic, one is fenced", async () => {

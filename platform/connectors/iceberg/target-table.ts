@@ -5,7 +5,14 @@
 // warning that operators see until it is withdrawn.
 import { assert } from "@blumfeld/core/base";
 import { dayMs, hourMs } from "@blumfeld/core/java";
-import { type Batch, hasLostStaged, type Offsets, recoveryProperty, snapshotsMaxProperty } from "@blumfeld/iceberg";
+import {
+  type Batch,
+  hasLostStaged,
+  type Offsets,
+  recoveryProperty,
+  snapshotsMaxProperty,
+  undoneOffsets,
+} from "@blumfeld/iceberg";
 import { FollowedTopic, type TopicMarks } from "./follow/followed-topic.ts";
 import { type Input, knownPartitions, otherRelatives, parseInputName, positionsIn } from "./input.ts";
 import type { Context, TableSink } from "./table-sink.ts";
@@ -50,11 +57,23 @@ export class TargetTable {
     const own = new Set(inputs().flatMap((other) => (other.topic === topic ? other.partition : [])));
     // Offsets for partitions of this topic that this task does not read show that another task writes the table too.
     const isShared = knownPartitions(input, this.offsets.keys()).some((partition) => !own.has(partition));
-    const isOnlyTopic = () => [...Object.keys(this.#marks), ...this.#followed.keys()].every((other) => other === topic);
+    const isOnlyTopic = () => this.#topics.every((other) => other === topic);
     const marks = Object.hasOwn(this.#marks, topic) ? this.#marks[topic]! : {};
-    followed = new FollowedTopic(this.#context, this.sink, topic, marks, { partitionCount, isShared, isOnlyTopic });
+    const hasAllRows = () => this.#topics.every((other) => other === topic || this.#isEmptied(other));
+    const assignment = { partitionCount, isShared, isOnlyTopic, hasAllRows };
+    followed = new FollowedTopic(this.#context, this.sink, topic, marks, assignment);
     this.#followed.set(topic, followed);
     return followed;
+  }
+
+  get #topics(): string[] {
+    return [...Object.keys(this.#marks), ...this.#followed.keys()];
+  }
+
+  /** Whether a topic has brought no row since its last truncate, and has announced none. */
+  #isEmptied(topic: string): boolean {
+    const { own } = this.#followed.get(topic)?.marks ?? this.#marks[topic]!;
+    return own?.empty !== undefined && own.reading === undefined;
   }
 
   /** The offset from which on the table lacks an input's records. Tells the worker if the table is ahead of a copy. */
@@ -75,14 +94,15 @@ export class TargetTable {
   }
 
   /**
-   * Whether the group's offsets of these partitions hold for the table. They may not if a recovery has set it back. With
-   * dynamic routing, no further record may ever name such a table, so the task has to open it by itself.
+   * Whether the group's offsets of these partitions hold for the table. They may not if a rollback or a recovery has set
+   * it back. With dynamic routing, no further record may ever name such a table, so the task has to open it by itself.
    */
   isLevelWith(partitions: readonly Pick<Input, "topic">[]): boolean {
     const topics = new Set([...this.offsets.keys()].map((name) => parseInputName(name).topic));
     if (!partitions.some(({ topic }) => topics.has(topic))) return true;
     // Only a table that exists has offsets. A recovery drops a staging branch that has expired or lacks a file.
     const { metadata, use } = this.sink.writer!.table.view;
+    if (undoneOffsets(metadata, use.branch, use.writer, this.offsets).size > 0) return false;
     return (metadata.properties[recoveryProperty] ?? "exact") === "exact" && !hasLostStaged(metadata, use);
   }
 

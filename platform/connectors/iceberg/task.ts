@@ -40,7 +40,7 @@ import { TargetTable } from "./target-table.ts";
 const tablesMax = 1000;
 const heldBytesMax = 32 * mebibyte;
 
-/** A commit in the middle of a `put` has found other offsets in its table. */
+/** In the middle of a `put`, a table was found to have other offsets than the task. */
 class OffsetMismatch extends Error {}
 
 export class IcebergSinkTask implements SinkTask {
@@ -232,8 +232,12 @@ export class IcebergSinkTask implements SinkTask {
   async #rewind(unread: readonly SinkRecord[]): Promise<void> {
     const { settings, worker } = this.#context;
     const partitions = this.#context.assignment();
-    if (this.#inputs.size === 0 && settings.get("iceberg.tables.dynamic-enabled"))
-      for (const name of (await this.#lake.recoveredTables?.(this.#context.connector)) ?? [])
+    const groupOffsets = (partitions.length > 0 && (await worker?.committed(partitions))) || [];
+    const takesOver = partitions.some(
+      ({ partition, topic }, at) => groupOffsets[at] && !this.#inputs.get(topic)?.[partition],
+    );
+    if ((this.#inputs.size === 0 || takesOver) && settings.get("iceberg.tables.dynamic-enabled"))
+      for (const name of (await this.#lake.writtenTables?.(this.#context.connector)) ?? [])
         if (!this.#targets.has(name) && (await this.#addTarget(name)).isLevelWith(partitions))
           this.#targets.delete(name);
     const targets = [...this.#targets.values()];
@@ -243,7 +247,6 @@ export class IcebergSinkTask implements SinkTask {
         this.#requireAutoCreate(target, TableProblem);
     }
     const described = await describeInputs(worker, partitions);
-    const groupOffsets = (partitions.length > 0 && (await worker?.committed(partitions))) || [];
     const knownNames = [
       ...this.#allInputs.map(({ name }) => name),
       ...targets.flatMap(({ offsets }) => [...offsets.keys()]),
@@ -339,7 +342,9 @@ export class IcebergSinkTask implements SinkTask {
         // The first loop has given each input with records a position.
         if (record.original.offset < input.position!) continue;
         for (const [name, routed] of this.#recordsByTable(positioned, input)) {
-          const target = this.#targets.get(name) ?? (await this.#addTarget(name));
+          const known = this.#targets.get(name);
+          const target = known ?? (await this.#addTarget(name));
+          if (known === undefined && !target.isLevelWith(this.#context.assignment())) throw new OffsetMismatch();
           try {
             const work = this.#apply(target, input, routed, hooksOf(target));
             if (work !== null) await work;

@@ -65,6 +65,7 @@ function propertyNames(branch: string, writer: string) {
     offsets: offsetsPrefix + name,
     marks: marksPrefix + name,
     starts: `blumfeld.starts.${name}`,
+    undone: `blumfeld.undone.${name}`,
     commits: `${commitsPrefix}${name}`,
   };
 }
@@ -135,6 +136,18 @@ export function progressOf(metadata: TableMetadata, branch: string, writer: stri
   return { starts, offsets: new Map([...starts, ...readOffsets(text)]), marks: JSON.parse(marks ?? "{}") };
 }
 
+/** The offsets that the writer had reached before a rollback, for the inputs in which `offsets` are still behind them. */
+export function undoneOffsets(
+  { properties }: TableMetadata,
+  branch: string,
+  writer: string,
+  offsets: Offsets,
+): Offsets {
+  const names = propertyNames(branch, writer);
+  const reached = [...readOffsets(properties[names.offsets]), ...readOffsets(properties[names.undone])];
+  return new Map(reached.filter(([input, offset]) => (offsets.get(input) ?? offset) < offset));
+}
+
 /**
  * What the next commit has to store of the progress: in its snapshot's summary, and in the table's properties, which
  * outlast the snapshot. The property `commits` has the sequence numbers of the writer's first and last commit, which
@@ -153,10 +166,14 @@ export function progressEntries(
   const firstSequence = metadata.properties[names.commits]?.split("-")[0] ?? sequence;
   // Empty marks are stored only to replace earlier ones.
   const hasMarks = marksText !== "{}" || names.marks in metadata.properties;
+  // A writer that stops while it catches up must still find the rollback when it starts again.
+  const undone = undoneOffsets(metadata, branch, writer, offsets);
+  const hasUndone = undone.size > 0 || names.undone in metadata.properties;
   return {
     summary: { [offsetsPrefix + writer]: text, ...(hasMarks && { [marksPrefix + writer]: marksText }) },
     properties: {
       ...(hasMarks && { [names.marks]: marksText }),
+      ...(hasUndone && { [names.undone]: offsetsText(undone) }),
       [names.offsets]: text,
       [names.starts]: offsetsText(starts),
       [names.commits]: `${firstSequence}-${sequence}`,

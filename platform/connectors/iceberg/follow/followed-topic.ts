@@ -52,6 +52,8 @@ export interface TopicAssignment {
   /** Whether another task writes partitions of this topic into the table. */
   readonly isShared: boolean;
   isOnlyTopic(): boolean;
+  /** Whether no other topic has rows in the table. That of a renamed table's former name has none. */
+  hasAllRows(): boolean;
 }
 
 /** A record that a converter or a transform has refused. */
@@ -448,7 +450,7 @@ export class FollowedTopic {
     const keptKeys = position === null ? [] : order.keysKeptBy(record, position);
     if (keptKeys === null) throw new DataError("a truncation came after later changes of other partitions");
     // A resync that fails must not hold back the rows of other topics.
-    const isStaged = announcesEnd(record) && this.#assignment.isOnlyTopic() && !selectsRows(this.#context.config);
+    const isStaged = announcesEnd(record) && this.#assignment.hasAllRows() && !selectsRows(this.#context.config);
     // The rows that readers keep meanwhile include the latest changes.
     if (isStaged && this.#sink.writer?.hasChanges) await hooks.commit();
     if (this.#sink.hasRows || this.#sink.damage.location !== null) {
@@ -465,7 +467,7 @@ export class FollowedTopic {
     this.#updateMarks({ empty: isRenewed ? "anew" : "truncated", unknown: undefined });
     this.#keyShape = null;
     this.#rowShape = null;
-    if (!this.#assignment.isOnlyTopic())
+    if (!this.#assignment.hasAllRows())
       this.problems.add("order", `a truncation in ${record.original.topic} has removed the rows of all topics`, record);
   }
 }

@@ -146,3 +146,21 @@ test("a table that appends says that a resync has repeated its rows", async () =
   expect(lab.said).toEqual([expect.stringMatching(/has rows twice.*offset 3 of orders-0.*op = 't'/)]);
   expect(await lab.rows()).toHaveLength(6);
 });
+
+test.each([
+  ["was emptied", "t", undefined, "1,a", [waiting]],
+  ["has rows", "c", undefined, "3,new", [expect.stringContaining("rows of all topics")]],
+  ["is being read again", "t", "pending", "", expect.arrayContaining([expect.stringContaining("rows of all topics")])],
+])("a resync beside another topic of the table, which %s", async (_, op, rows, shown, said) => {
+  const lab = new ChangeLab();
+  lab.topicOf = (partition) => (partition === 0 ? "orders" : "Orders");
+  const run = async () => (await lab.start(following, [0, 1])).catchUp();
+  lab.change("c", row(9), { partition: 1 });
+  lab.change("d", row(9), { partition: 1 });
+  lab.change(op, op === "t" ? null : row(8), { partition: 1, reading: "former", rows });
+  await run();
+  lab.change("c", row(1, "a"));
+  lab.beginResync("one", [row(3)]);
+  await run();
+  expect([await lab.shown(), lab.said]).toEqual([shown, said]);
+});

@@ -32,6 +32,8 @@ export class SinkLab extends WatchedLake {
   /** What tasks have told their worker about tables that are ahead of a copy. */
   readonly divergences: unknown[] = [];
   partitionCount = 1;
+  /** Whether the catalog names the tables of a writer. */
+  listsTables = true;
   readonly groupOffsets: number[] = [];
   readonly deadLetters: { readonly offset: number; readonly reason: string }[] = [];
   readonly notices = new MemoryNoticeBoard();
@@ -115,7 +117,7 @@ export class Worker {
       pause: (some) => void some.map(({ partition }) => this.paused.add(partition)),
       resume: (some) => void some.map(({ partition }) => this.paused.delete(partition)),
       requestCommit: nothing,
-      assignment: () => partitions,
+      assignment: () => [...this.positions.keys()],
       seek: (partition, offset) => void this.#seeks.set(partition, offset),
       worker: {
         describeTopics: async (topics) =>
@@ -126,7 +128,7 @@ export class Worker {
             ]),
           ),
         onDiverged: (gap) => void lab.divergences.push(gap),
-        committed: async () => numbers.map((number) => lab.groupOffsets[number] ?? null),
+        committed: async (some) => some.map(({ partition }) => lab.groupOffsets[partition] ?? null),
         hasUnread: async (some) =>
           some.map((one) =>
             this.#unread(one)
@@ -139,13 +141,19 @@ export class Worker {
     };
     const close = async (isTrusted: boolean): Promise<void> => void lab.closedIndexes.push(isTrusted);
     const openIndex = () => ({ store: new MemoryStore(), close });
-    const recoveredTables = async () => [...lab.lake.tables.keys()];
-    this.task = new IcebergSinkTask(context, { ...lab.ports, openIndex, recoveredTables, close: nothing });
+    const writtenTables = async () => (lab.listsTables ? [...lab.lake.tables.keys()] : []);
+    this.task = new IcebergSinkTask(context, { ...lab.ports, openIndex, writtenTables, close: nothing });
   }
 
   async open(): Promise<void> {
     await this.task.open([...this.positions.keys()]);
     this.#seek();
+  }
+
+  /** Gives the task a further partition. */
+  assign(partition: number): Promise<void> {
+    this.positions.set({ topic: this.#lab.topicOf(partition), partition }, this.#lab.groupOffsets[partition] ?? 0);
+    return this.open();
   }
 
   /** One `put`: with the records of the last one if that has failed, or with the new ones of these partitions. */
