@@ -33,11 +33,15 @@ type Node = null | { schema: Schema; value: unknown } | Node[] | Map<string, Nod
 
 class RegexFields extends Map<string, Node> {}
 
+/**
+ * Matches a string up to its first unescaped quote, or a number that JSON lacks (group 1). The repetition is lazy, because
+ * a greedy one overflows V8's stack on a large value. Even `[^"]+` does, in a process that has compiled many patterns.
+ */
+const stringOrNonFinite = /".*?(?:(?<!\\)(?:\\\\)*"|$)|(NaN|-?Infinity)/gs;
+
 export function parseDocument(text: string): Json {
   if (!/NaN|Infinity/.test(text)) return parseJson(text);
-  return parseJson(
-    text.replace(/"(?:[^"\\]+|\\.)*"?|(NaN|-?Infinity)/g, (all, word) => (word ? `{"$numberDouble":"${word}"}` : all)),
-  );
+  return parseJson(text.replace(stringOrNonFinite, (all, word) => (word ? `{"$numberDouble":"${word}"}` : all)));
 }
 
 function textOf(json: Json | undefined): string {

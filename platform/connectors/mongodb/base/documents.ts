@@ -82,8 +82,9 @@ function checkNumber(tag: string, text: string): void {
 
 /**
  * Matches a string in double quotes, one in single quotes (group 1), or a bare word with its colon, if any (group 2).
+ * The first repetition is lazy, because a greedy one overflows V8's stack on a large value.
  */
-const shellToken = /"(?:[^"\\]+|\\.)*"?|'([^'\\]*)'|[\w$.-]+(\s*:)?/g;
+const shellToken = /".*?(?:(?<!\\)(?:\\\\)*"|$)|'([^'\\]*)'|[\w$.-]+(\s*:)?/gs;
 
 /**
  * Parses Extended JSON. It also takes the unquoted names and single quotes of MongoDB's shell, and NaN and Infinity.

@@ -89,7 +89,8 @@ export { arrayFrom, type TextArray } from "../../base/array-text.ts";
 /** Reads `"a"=>"1", "b c"=>NULL`, the text of the type hstore. */
 export function hstoreFrom(text: string): Map<string, string | null> {
   const plain = (part: string): string => part.replace(/\\([\s\S])/g, "$1");
-  const pairs = text.matchAll(/"((?:[^"\\]|\\[\s\S])*)"=>(?:NULL|"((?:[^"\\]|\\[\s\S])*)")/g);
+  // The repetitions are lazy, because greedy ones overflow V8's stack on a large value.
+  const pairs = text.matchAll(/"(.*?(?<!\\)(?:\\\\)*)"=>(?:NULL|"(.*?(?<!\\)(?:\\\\)*)")/gs);
   return new Map([...pairs].map(([, key, value]) => [plain(key!), value === undefined ? null : plain(value)]));
 }
 
