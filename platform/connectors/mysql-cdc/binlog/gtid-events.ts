@@ -8,6 +8,8 @@ export interface GtidEvent {
   readonly gtid: string | null;
   /** When the transaction was committed, in microseconds since 1970. Null in MariaDB, which does not say it. */
   readonly committedMicros: number | null;
+  /** In the binlog of a MySQL replica: when the server that made the transaction committed it, or 0 if unknown. */
+  readonly originalMicros?: number;
   /** Whether the transaction consists of the next event alone, which no COMMIT follows. Only MariaDB has such transactions. */
   readonly isStandalone: boolean;
   /** Whether the event stands for BEGIN, as it does in MariaDB unless the transaction is standalone. */
@@ -21,16 +23,18 @@ export function readGtidEvent(reader: LittleEndianReader, isAnonymous: boolean):
   const uuid = uuidText(reader.view(16).toString("hex"));
   const number = reader.uint64();
   // The logical clock's type (1 byte) and its two numbers (16 bytes) come before the time. Old servers leave all of them out.
-  const committedMicros = reader.rest >= 24 ? readCommitTime(reader) : null;
-  return { kind: "gtid", gtid: isAnonymous ? null : `${uuid}:${number}`, committedMicros, isStandalone: false };
+  const times = reader.rest >= 24 ? readCommitTimes(reader) : { committedMicros: null };
+  return { kind: "gtid", gtid: isAnonymous ? null : `${uuid}:${number}`, ...times, isStandalone: false };
 }
 
-function readCommitTime(reader: LittleEndianReader): number {
+function readCommitTimes(reader: LittleEndianReader): Pick<GtidEvent, "committedMicros" | "originalMicros"> {
   reader.take(17);
   const low = reader.uint(4);
   const high = reader.uint(3);
-  // The highest bit is not part of the time. If it is 1, the time of the original commit follows, which is not needed here.
-  return (high & 0x7f_ffff) * 2 ** 32 + low;
+  // The highest bit is not part of the time. If it is 1, the time of the original commit follows.
+  const committedMicros = (high & 0x7f_ffff) * 2 ** 32 + low;
+  if (high <= 0x7f_ffff) return { committedMicros };
+  return { committedMicros, originalMicros: reader.uint(4) + reader.uint(3) * 2 ** 32 };
 }
 
 const standaloneFlag = 1;

@@ -16,7 +16,7 @@ import type { QueryEvent } from "../binlog/query-event.ts";
 import type { RowsEvent } from "../binlog/rows.ts";
 import type { TableMap } from "../binlog/table-map.ts";
 import type { GtidSources } from "../position/gtid-sources.ts";
-import { creationOf, originText } from "../position/log-origin.ts";
+import { checksumOf, creationOf, originText } from "../position/log-origin.ts";
 import { LogPosition, type LogStart } from "../position/log-position.ts";
 import { requestPositionMax } from "../protocol/binlog-request.ts";
 import type { ColumnMoves } from "../tables/definitions.ts";
@@ -115,6 +115,7 @@ export class LogReader {
   #repeatedUntil: number;
   /** Which server has created the present binlog file, and when. */
   #fileCreation = "";
+  #lastEvent: BinlogEvent | null = null;
 
   /** `lastOffset`: the stored offset, from which the caller has made `start`; null if no offset is stored. */
   constructor(options: LogReaderOptions, start: LogStart, lastOffset: Position | null) {
@@ -179,6 +180,7 @@ export class LogReader {
   onEvent(event: BinlogEvent): Promise<void> | null {
     const { body, header } = event;
     const end = this.#endOf(header);
+    this.#lastEvent = event;
     if (header.type === eventTypes.formatDescription) this.#fileCreation = creationOf(header);
     if (end !== 0 && end <= this.#repeatedUntil) return null;
     if (body.kind !== "transaction") return this.#committed.add(event, end - header.bytes, end);
@@ -283,7 +285,11 @@ export class LogReader {
     const { file, gtid } = position;
     const server = serverName(this.#options.facts);
     const { epoch } = this.#options.source.block;
-    position.origin = originText({ server, epoch, file, creation: this.#fileCreation, end: this.#lastEnd, gtid });
+    const event = this.#lastEvent!;
+    const committedMicros = this.#committedMicros ?? 0;
+    const lastEvent = { bytes: event.header.bytes, checksum: checksumOf(event), committedMicros };
+    const creation = this.#fileCreation;
+    position.origin = originText({ server, epoch, file, creation, end: this.#lastEnd, gtid, lastEvent });
   }
 
   #endTransaction(header: EventHeader, end: number, made: readonly SourceRecord[] = []): Promise<void> | null {

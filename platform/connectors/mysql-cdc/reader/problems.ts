@@ -14,7 +14,7 @@ const loginRefusedNumber = 1045;
 /** The numbers of MySQL's errors for a missing privilege. */
 export const deniedNumbers: ReadonlySet<number> = new Set([1044, loginRefusedNumber, 1142, 1227]);
 /** The number of MySQL's error for a binlog that the server cannot send. */
-const fatalReadNumber = 1236;
+export const fatalReadNumber = 1236;
 const isOtherReplica = /same server[_ ](uuid|id)/i;
 
 /** Thrown if the server has removed the part of the binlog that follows the stored offset. */

@@ -1,8 +1,11 @@
 // Which servers have the history of an offset that lies within the transaction 8, which ends at bin.2:900.
 import { expect, test } from "vitest";
+import type { BinlogEvent } from "../binlog/events.ts";
+import { MalformedEvent } from "../binlog/little-endian-reader.ts";
 import { GtidSources } from "../position/gtid-sources.ts";
-import { originField, originOf } from "../position/log-origin.ts";
+import { checksumOf, originField, originOf, originText } from "../position/log-origin.ts";
 import { readOffset } from "../position/log-position.ts";
+import { ConnectionLost } from "../protocol/errors.ts";
 import { mariadbFacts } from "../test-support/statements.ts";
 import { forkOf, originAt, type ServerLog } from "./server-history.ts";
 
@@ -17,7 +20,9 @@ function logOf(isMariadb: boolean, server: Server): ServerLog {
   return {
     facts: { ...mariadbFacts, isMariadb, variables: new Map([[isMariadb ? "server_id" : "server_uuid", name]]) },
     creationOf: async () => creation,
+    eventsFrom: () => expect.unreachable(),
     async query(sql) {
+      if (sql.includes("GTID_SUBTRACT")) return [[upTo(false, 7)]];
       if (sql === "SHOW BINARY LOGS") return [[file, String(bytes)]];
       if (sql.includes(isMariadb ? `POS('${file}', 4)` : "gtid_purged")) return [[upTo(isMariadb, removed)]];
       expect(sql).toContain(isMariadb ? "gtid_binlog_state" : "gtid_executed");
@@ -66,3 +71,43 @@ test.each([true, false])(
     expect(await forkOf(log, after(9), GtidSources.of({ "gtid.source.excludes": `0,${uuid}` }))).toBeNull();
   },
 );
+
+const eventOf = (content: string, endPosition = 900): BinlogEvent => ({
+  header: { seconds: 1, type: 16, serverId: 1, bytes: 31, endPosition },
+  body: { kind: "commit" },
+  raw: Buffer.from(content),
+});
+
+/** The connector has read the event "ours" on the server `reader`. The server `name` sends `answer` in its place. */
+function forkWith(name: string, answer: BinlogEvent | Error, reader = uuid): Promise<string | null> {
+  const lastEvent = { bytes: 31, checksum: checksumOf(eventOf("ours")), committedMicros: 77 };
+  const origin = { server: reader, epoch: 0, file: "bin.2", creation: "1@50", end: 900, gtid: `${uuid}:8`, lastEvent };
+  const log: ServerLog = {
+    ...logOf(false, name === uuid ? { name } : { name, creation: "2@50" }),
+    async *eventsFrom(start) {
+      expect(start).toMatchObject(name === uuid ? { position: 869, gtids: null } : { gtids: upTo(false, 7) });
+      yield eventOf("format", 120);
+      if (answer instanceof Error) throw answer;
+      yield answer;
+    },
+  };
+  return forkOf(log, { file: "bin.2", pos: 700, gtids: upTo(false, 7), [originField]: originText(origin) }, null);
+}
+
+test("a file with the same creation and length must have the last event that was read", async () => {
+  expect(await forkWith(uuid, eventOf("ours"))).toBeNull();
+  expect(await forkWith(uuid, eventOf("theirs"))).toContain("is not the one");
+  expect(await forkWith(uuid, new MalformedEvent("no event"))).toContain("is not the one");
+  await expect(forkWith(uuid, new ConnectionLost("gone"))).rejects.toThrow("gone");
+});
+
+test("a replica must have the last GTID with its source's time of commit, where that is known", async () => {
+  const made = (originalMicros: number, number = 8): BinlogEvent => ({
+    ...eventOf(""),
+    body: { kind: "gtid", gtid: `${uuid}:${number}`, committedMicros: 99, originalMicros, isStandalone: false },
+  });
+  expect(await forkWith("replica", made(78))).toContain(`its transaction ${uuid}:8 is not the one`);
+  for (const event of [made(77), made(0), made(78, 9), eventOf("")])
+    expect(await forkWith("replica", event)).toBeNull();
+  expect(await forkWith("replica", made(78), "member")).toBeNull();
+});

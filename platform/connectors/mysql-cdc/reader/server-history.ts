@@ -3,11 +3,15 @@
 import type { Position } from "@blumfeld/connect";
 import { commaList } from "@blumfeld/core/base";
 import { eventTypes } from "../binlog/event-types.ts";
+import type { BinlogEvent } from "../binlog/events.ts";
+import { MalformedEvent } from "../binlog/little-endian-reader.ts";
 import { parseGtids } from "../position/gtid-set.ts";
 import type { GtidSources } from "../position/gtid-sources.ts";
-import { creationOf, type LogOrigin, originOf, originText } from "../position/log-origin.ts";
+import { checksumOf, creationOf, type LogOrigin, originOf, originText } from "../position/log-origin.ts";
 import { compareFiles, type LogStart, readOffset } from "../position/log-position.ts";
-import { ConnectionLost } from "../protocol/errors.ts";
+import { requestPositionMax } from "../protocol/binlog-request.ts";
+import { ConnectionLost, ServerError } from "../protocol/errors.ts";
+import { fatalReadNumber } from "./problems.ts";
 import { type ServerFacts, serverName } from "./server-facts.ts";
 import type { Sessions } from "./sessions.ts";
 import { quoteText } from "./sql-text.ts";
@@ -17,12 +21,14 @@ export interface ServerLog {
   readonly facts: ServerFacts;
   readonly query: Sessions["query"];
   creationOf(file: string): Promise<string>;
+  eventsFrom(start: LogStart): AsyncIterable<BinlogEvent>;
 }
 
 export function serverLog(sessions: Sessions, facts: ServerFacts): ServerLog {
   return {
     facts,
     query: (sql) => sessions.query(sql),
+    eventsFrom: (start) => pastEvents(sessions, facts, start, false),
     async creationOf(file) {
       const start = { file, position: 4, gtids: null, eventsDone: 0, rowsDone: 0 };
       for await (const { header } of pastEvents(sessions, facts, start, false))
@@ -63,7 +69,8 @@ export async function forkOf(log: ServerLog, offset: Position, sources: GtidSour
   const difference = await differenceOf(log, origin, files);
   if (difference === null) return null;
   // Another server has other files, and makes other GTIDs.
-  if (origin.server !== serverName(log.facts)) return needed.length === 0 ? difference : lackOf(log, needed);
+  if (origin.server !== serverName(log.facts))
+    return needed.length === 0 ? difference : ((await lackOf(log, needed)) ?? reuseOf(log, origin));
   const oldest = files[0]![0]!;
   if (compareFiles(origin.file, oldest) >= 0) return difference;
   // What was read from a file that is gone must lie before the oldest file. A later transaction only has the same GTID.
@@ -74,13 +81,46 @@ export async function forkOf(log: ServerLog, offset: Position, sources: GtidSour
   return `its binlog before ${oldest} had fewer transactions than the connector has read there`;
 }
 
-async function differenceOf(log: ServerLog, { creation, end, file }: LogOrigin, files: (string | null)[][]) {
+async function differenceOf(log: ServerLog, origin: LogOrigin, files: (string | null)[][]) {
+  const { creation, end, file } = origin;
   const bytes = files.find(([name]) => name === file)?.[1];
   if (bytes === undefined) return `it has no file ${file}`;
   if (Number(bytes) < end) return `its file ${file} ends at ${bytes}, and the connector has got to ${end}`;
-  return (await log.creationOf(file)) === creation
+  return (await log.creationOf(file)) === creation && (await hasLastEvent(log, origin))
     ? null
     : `its file ${file} is not the one that the connector has read`;
+}
+
+async function hasLastEvent(log: ServerLog, { end, file, lastEvent }: LogOrigin): Promise<boolean> {
+  if (lastEvent === undefined || end > requestPositionMax) return true;
+  const position = end - lastEvent.bytes;
+  // The server first sends the events that describe the file.
+  const event = await findEvent(log, { file, pos: position }, ({ header }) => header.endPosition > position);
+  return event !== null && checksumOf(event) === lastEvent.checksum;
+}
+
+/** Finds out whether a MySQL replica has another transaction under the last GTID, because its source was restored. */
+async function reuseOf(log: ServerLog, { file, gtid, lastEvent, server }: LogOrigin): Promise<string | null> {
+  // Replicas keep only the commit time of the server that has made the GTID. The members of a group have their own.
+  if (!lastEvent?.committedMicros || !gtid?.startsWith(`${server}:`)) return null;
+  const rows = await log.query(`SELECT GTID_SUBTRACT(@@global.gtid_executed, ${quoteText(gtid)})`);
+  const others = commaList(rows[0]![0] ?? "").join();
+  const event = await findEvent(log, { file, pos: 4, gtids: others }, ({ body }) => body.kind === "gtid");
+  if (event?.body.kind !== "gtid" || event.body.gtid !== gtid) return null;
+  const { originalMicros } = event.body;
+  if (!originalMicros || originalMicros === lastEvent.committedMicros) return null;
+  return `its transaction ${gtid} is not the one that the connector has read`;
+}
+
+/** Null also if no event begins at `from`, or the server has removed that part of its binlog. */
+async function findEvent(log: ServerLog, from: Position, isWanted: (event: BinlogEvent) => boolean) {
+  try {
+    for await (const event of log.eventsFrom(readOffset(from))) if (isWanted(event)) return event;
+  } catch (error) {
+    const isRefused = error instanceof ServerError && error.number === fatalReadNumber;
+    if (!isRefused && !(error instanceof MalformedEvent)) throw error;
+  }
+  return null;
 }
 
 async function lackOf({ facts: { isMariadb }, query }: ServerLog, needed: readonly string[]): Promise<string | null> {
