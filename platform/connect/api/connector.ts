@@ -141,6 +141,8 @@ interface TaskContext<S extends PluginSettings> {
 export interface SourceTaskContext<S extends PluginSettings = PluginSettings> extends TaskContext<S> {
   /** The stored offsets of these source partitions, in the same order; null where there is none. */
   offsets(partitions: readonly Position[]): Promise<(Position | null)[]>;
+  /** For change data capture, after `offsets`: what the previous task has sent beyond the stored offset, if anything. */
+  readonly sentMark?: () => SentMark | null;
   /** For a source that reads Kafka topics, as the mirror does: what it remembers of them to find gaps. */
   readonly inputMarks?: InputMarks;
   /** Lets the task decide where its producer's transactions end. Set only if the user chose `transaction.boundary=connector`. */
@@ -151,6 +153,13 @@ export interface SourceTaskContext<S extends PluginSettings = PluginSettings> ex
   readonly outageMsMax?: number | undefined;
   /** True if the task runs only to show a few records. It must then create and change nothing. It finds no stored offsets, and `commit` is never called. */
   readonly isDryRun?: boolean;
+}
+
+/** How far a task has sent its records. */
+export interface SentMark {
+  readonly offset: Position;
+  /** False if the task was busy, and may have sent a little more. */
+  readonly isExact: boolean;
 }
 
 export interface SourceTask {

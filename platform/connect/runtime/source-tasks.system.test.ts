@@ -59,6 +59,41 @@ test("after a kill the records since the last flush come again, and none is miss
   expect(source.commits).toEqual(source.commits.toSorted((left, right) => left - right));
 });
 
+test("a source of changes learns how far its killed task has sent", async () => {
+  const values = numbers(100);
+  const source = new ListSource(values);
+  const config = { "connector.class": "ListSource", topic: nextTopic() };
+  const marks: unknown[] = [];
+  const connector: typeof source.connector = {
+    ...source.connector,
+    capturedTables: () => expect.unreachable(),
+    async startTask(context) {
+      const task = await source.connector.startTask(context);
+      marks.push(context.sentMark!());
+      return task;
+    },
+  };
+  await using worker = await TestWorker.start(broker.bootstrap, [connector]);
+  await worker.run("marked", config);
+  await vi.waitFor(() => expect(source.commits.at(-1)).toBe(100), soon);
+  await worker.stop("marked");
+
+  values.push("more");
+  let isHanging = false;
+  source.beforePoll = async (next) => {
+    isHanging = next > 100;
+    if (isHanging) await new Promise(() => {});
+  };
+  const properties = { "offset.flush.interval.ms": "600000", "task.shutdown.graceful.timeout.ms": "0" };
+  const killed = await TestWorker.start(broker.bootstrap, [connector], properties);
+  await killed.run("marked", config);
+  await vi.waitFor(() => expect(isHanging).toBe(true), soon);
+  await killed.runtime.close();
+  source.beforePoll = () => {};
+  await worker.run("marked", config);
+  await vi.waitFor(() => expect(marks).toEqual([null, null, { offset: { next: 101 }, isExact: true }]), soon);
+});
+
 test("a record that is refused fails the task for good, and is skipped with errors.tolerance=all", async () => {
   const source = new ListSource(["a", "bad", "drop", "b"]);
   await using worker = await TestWorker.start(broker.bootstrap, [source.connector]);

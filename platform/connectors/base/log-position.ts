@@ -175,3 +175,7 @@ export function parsePosition(text: string): LogPosition | null {
     isSnapshot: parts[5] === "snapshot",
   };
 }
+
+/** The reason for doubt after a failover if the mark of what was sent is inexact. */
+export const uncheckedFailover =
+  "the worker was killed while it was sending changes, and the server that has taken over may lack the last of them";

@@ -211,7 +211,7 @@ export class PostgresReader implements ChangeReader {
       throw new RetriableError(
         `the slot ${this.#slot} is in use: another connector reads from it, or an earlier run has not ended yet. Each connector needs its own slot.name`,
       );
-    const { fork = null, history = null } = usual.isFollowed ? await findFork(running, stored, slot) : {};
+    const { doubt, fork = null, history = null } = usual.isFollowed ? await findFork(running, slot) : {};
     const loss = fork ?? (stored === null || stored.isUnfinished ? null : lossOf(config, slot, stored));
     let plan: StartPlan;
     try {
@@ -221,6 +221,7 @@ export class PostgresReader implements ChangeReader {
       throw error;
     }
     if (loss !== null && plan.isFollowed) await watch.onLogLost(loss);
+    else if (doubt !== undefined) await watch.onLogLost(doubt);
     return { ...plan, loss, history };
   }
 

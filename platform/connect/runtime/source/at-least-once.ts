@@ -23,7 +23,7 @@ import { type SentBatch, SentRecords } from "./sent-records.ts";
 export interface AtLeastOnceOptions {
   readonly control: TaskControl;
   readonly producer: Producer;
-  readonly offsets: ConnectorOffsets;
+  readonly offsets: Pick<ConnectorOffsets, "write">;
   readonly listener: DeliveryListener;
   /** How often the source's offsets are stored (`offset.flush.interval.ms`). */
   readonly flushIntervalMs: number;

@@ -12,6 +12,7 @@ import type { RecordErrors } from "../errors/record-errors.ts";
 import type { TaskRetrier } from "../errors/task-retrier.ts";
 import type { ConvertedBatch, SourceDelivery } from "./delivery.ts";
 import type { RecordSizes } from "./record-sizes.ts";
+import type { SentMarks } from "./sent-marks.ts";
 import { SourceProofs } from "./source-proofs.ts";
 import type { SourceTopics } from "./source-topics.ts";
 
@@ -24,6 +25,7 @@ export interface SourceTaskParts {
   readonly pipeline: SourcePipeline;
   readonly errors: RecordErrors;
   readonly delivery: SourceDelivery;
+  readonly marks: SentMarks | null;
   readonly topics: SourceTopics;
   readonly sizes: RecordSizes;
   readonly retrier: TaskRetrier;
@@ -43,7 +45,7 @@ export class SourceTaskRun {
 
   /** Runs the task until it has to end. Then everything that it has sent is committed. Rejects if the task fails. */
   async run(): Promise<void> {
-    const { control, delivery } = this.#parts;
+    const { control, delivery, marks } = this.#parts;
     try {
       while (!control.signal.aborted) {
         const stored = control.isPaused ? await delivery.rest() : null;
@@ -57,14 +59,15 @@ export class SourceTaskRun {
         await nextTurn(control.timers);
       }
     } catch (error) {
-      await delivery.afterFailure();
+      await Promise.all([marks?.settle(), delivery.afterFailure()]);
       throw error;
     }
-    await this.#commit(await delivery.finish());
+    const [, stored] = await Promise.all([marks?.settle(), delivery.finish()]);
+    await this.#commit(stored);
   }
 
   async #pollOnce(): Promise<void> {
-    const { control, counts, delivery, retrier, task } = this.#parts;
+    const { control, counts, delivery, marks, retrier, task } = this.#parts;
     const beganMs = control.clock.monotonicMs();
     const polled = await retrier.call(() => task.poll());
     if (polled === null) return;
@@ -80,6 +83,7 @@ export class SourceTaskRun {
     if (batch === null) return;
     retrier.succeeded();
     counts.written += batch.converted.length;
+    if (marks !== null) await marks.beforeSend(batch);
     const room = delivery.send(batch);
     this.#proofs.onSent();
     this.#proofs.onPolled(task);

@@ -25,6 +25,7 @@ import { openConnectorOffsets } from "./connector-offsets.ts";
 import type { DeliveryListener, SourceDelivery } from "./delivery.ts";
 import { ExactlyOnce } from "./exactly-once.ts";
 import { largeRecordOptions, RecordSizes } from "./record-sizes.ts";
+import { SentMarks } from "./sent-marks.ts";
 import { SourceTaskRun } from "./source-task-run.ts";
 import { SourceTopics } from "./source-topics.ts";
 import { TopicCreation } from "./topic-creation.ts";
@@ -54,6 +55,9 @@ export async function runSourceTask(start: SourceTaskStart, control: TaskControl
     closers.add(() => producer.close({ timeoutMs: 0 }));
     const offsets = await openConnectorOffsets(parts, id.connector, control, logger);
     closers.add(() => offsets.close());
+    const timeoutMs = parts.settings.get("offset.flush.timeout.ms");
+    const marks = sendsChanges ? new SentMarks({ control, offsets, timeoutMs }) : null;
+    closers.add(() => marks?.close());
     const pipeline = await parts.pipelines.source(config, control.actor?.registryUser);
     closers.add(() => pipeline.close?.());
     const boundary = boundaryOf(settings, parts);
@@ -63,7 +67,7 @@ export async function runSourceTask(start: SourceTaskStart, control: TaskControl
       onCommitted: () => {},
       onOffsetCommit: counts.onOffsetCommit.bind(counts),
     };
-    const delivery = deliveryOf(start, control, { producer, offsets, settings, boundary, listener });
+    const delivery = deliveryOf(start, control, { producer, offsets, marks, settings, boundary, listener });
     closers.add(() => delivery.close());
     await delivery.open();
     counts.activeOf = () => delivery.activeCount;
@@ -79,7 +83,8 @@ export async function runSourceTask(start: SourceTaskStart, control: TaskControl
       ownerLogin: control.actor?.ownerLogin,
       signal: control.signal,
       ...boards,
-      offsets: (partitions) => offsets.newest(partitions, control.signal),
+      offsets: (partitions) => (marks ?? offsets).newest(partitions, control.signal),
+      sentMark: () => marks?.inherited ?? null,
       outageMsMax: restartLimits(config, parts.worker).outageMsMax,
       destinations: {
         topicOf: (record) => (pipeline.topicOf === undefined ? record.topic : pipeline.topicOf(record)),
@@ -108,7 +113,9 @@ export async function runSourceTask(start: SourceTaskStart, control: TaskControl
     counts.evidence.intervalMs = (task.pollIntervalMs ?? 0) + transactionMsOf(settings, parts);
     const topicBytesMax = (topic: string) => topics.bytesMax(topic);
     const sizes = new RecordSizes({ producer: producerOptions, topicBytesMax, clock: control.clock });
-    await new SourceTaskRun({ control, task, pipeline, errors, delivery, topics, sizes, retrier, counts }).run();
+    const runParts = { control, task, pipeline, errors, delivery, topics, sizes, retrier, counts };
+    // A transaction stores the offset together with its records.
+    await new SourceTaskRun({ ...runParts, marks: transactionalId === null ? marks : null }).run();
   } finally {
     await closers.close();
   }
@@ -117,6 +124,7 @@ export async function runSourceTask(start: SourceTaskStart, control: TaskControl
 interface DeliveryParts {
   readonly producer: Producer;
   readonly offsets: Awaited<ReturnType<typeof openConnectorOffsets>>;
+  readonly marks: SentMarks | null;
   readonly settings: SourceSettings;
   readonly boundary: TransactionBoundary;
   readonly listener: DeliveryListener;
@@ -125,13 +133,13 @@ interface DeliveryParts {
 function deliveryOf(
   { checkIsNewest, counts, parts }: SourceTaskStart,
   control: TaskControl,
-  { boundary, listener, offsets, producer, settings }: DeliveryParts,
+  { boundary, listener, marks, offsets, producer, settings }: DeliveryParts,
 ): SourceDelivery {
   if (isExactlyOnce(parts)) return new ExactlyOnce({ control, producer, offsets, listener, boundary, checkIsNewest });
   return new AtLeastOnce({
     control,
     producer,
-    offsets,
+    offsets: marks ?? offsets,
     listener,
     flushIntervalMs: parts.settings.get("offset.flush.interval.ms"),
     flushTimeoutMs: parts.settings.get("offset.flush.timeout.ms"),

@@ -5,6 +5,7 @@ import type {
   Config,
   Oversize,
   Position,
+  SentMark,
   SourceOffset,
   SourceRecord,
   SourceTask,
@@ -42,6 +43,8 @@ export interface ReaderRun {
   readonly notices: Notices;
   readonly resyncs: Resyncs;
   readonly from: Position | null;
+  /** What a killed task has sent beyond `from`. The database must have this too. */
+  readonly sent?: SentMark | null;
   readonly signal: AbortSignal;
   /**
    * Call this as soon as the reader is connected. The task's first `poll` waits for that. If the database cannot be reached, `poll` fails, and the task's
@@ -52,7 +55,8 @@ export interface ReaderRun {
   readonly onComplete: (timeMs: number) => void;
 }
 
-export interface ChangeTaskOptions extends Partial<Pick<SourceTaskContext, "connector" | "destinations" | "notices">> {
+export interface ChangeTaskOptions
+  extends Partial<Pick<SourceTaskContext, "connector" | "destinations" | "notices" | "sentMark">> {
   readonly reader: ChangeReader;
   readonly config: Config;
   readonly pollIntervalMs?: number;
@@ -82,6 +86,7 @@ class ChangeTask implements SourceTask {
   #polledCount = 0;
   #completeUpToMs: number | null = null;
   #from: Position | null;
+  #sent: SentMark | null;
   readonly #repeatedSnapshot = new RepeatedSnapshot();
   #run: { readonly stop: AbortController; readonly done: Promise<void>; readonly connected: Promise<void> } | null =
     null;
@@ -96,6 +101,7 @@ class ChangeTask implements SourceTask {
     const { config, connector = "", destinations, from, logger, notices: board } = options;
     this.#options = options;
     this.#from = withoutState(from);
+    this.#sent = options.sentMark?.() ?? null;
     this.#notices = new Notices(logger, board && { board, connector: destinations === undefined ? null : connector });
     const number = (name: string, fallback: number): number => Number(config[name]?.trim() || fallback);
     this.#queue = new RecordQueue({
@@ -129,6 +135,7 @@ class ChangeTask implements SourceTask {
     this.hasEnded = hasReadAll;
     if (this.#failure === null || this.#queue.recordCount > 0) return taken;
     const { error } = this.#failure;
+    if (this.#from !== this.#queue.lastOffset) this.#sent = null;
     this.#from = this.#queue.lastOffset;
     this.#repeatedSnapshot.onRun(this.#from);
     this.#failure = null;
@@ -204,7 +211,7 @@ class ChangeTask implements SourceTask {
       if (!resyncs.hasPlanned) this.#marks.add({ timeMs, pushedCount: queue.pushedCount });
     };
     const done = reader
-      .run({ queue, notices, resyncs, from: this.#from, signal: stop.signal, connected, onComplete })
+      .run({ queue, notices, resyncs, from: this.#from, sent: this.#sent, signal: stop.signal, connected, onComplete })
       .then(() => {
         this.#hasReadAll = !stop.signal.aborted;
       })

@@ -3,7 +3,7 @@
 import type { Position } from "@blumfeld/connect";
 import { sleep } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
-import { nextEpoch } from "../../base/log-position.ts";
+import { nextEpoch, uncheckedFailover } from "../../base/log-position.ts";
 import { startMarking } from "../../base/marking.ts";
 import {
   areMarksDeleted,
@@ -79,9 +79,10 @@ export class Run {
     if (plan.snapshot === null && !plan.isFollowed) return this.#endEarly();
     if (!(await this.#topic.exists())) await this.#topic.create();
     const origin = from && originOf(from);
-    this.#parts.source.block.epoch = origin?.epoch ?? 0;
-    if (origin !== null && origin.server !== serverName(facts)) this.#beginEpoch();
-    const fork = from && (await forkOf(serverLog(this.#sessions, facts), from, GtidSources.of(config)));
+    const sentOrigin = this.#run.sent && originOf(this.#run.sent.offset);
+    this.#parts.source.block.epoch = (sentOrigin ?? origin)?.epoch ?? 0;
+    if ([origin, sentOrigin].some((each) => each && each.server !== serverName(facts))) this.#beginEpoch();
+    const fork = from && (await this.#findFork(from, facts));
     const { offset, start } =
       fork === null
         ? await this.#begin(plan, control, facts, store)
@@ -101,6 +102,19 @@ export class Run {
       at.start = await this.#beginAfterGap(removed, { ...plan, snapshot: null }, facts, emptyStore);
       await this.#follow(facts, emptyStore, at.start, null);
     }
+  }
+
+  /** Checks the stored offset, and what a killed task has sent beyond it. A mere doubt never fails the task. */
+  async #findFork(from: Position, facts: ServerFacts): Promise<string | null> {
+    const { resyncs, sent } = this.#run;
+    const log = serverLog(this.#sessions, facts);
+    const sources = GtidSources.of(this.#options.config);
+    const fork = (await forkOf(log, from, sources)) ?? (sent ? await forkOf(log, sent.offset, sources) : null);
+    const origin = sent?.isExact === false ? originOf(sent.offset) : null;
+    if (fork !== null || origin === null || origin.server === serverName(facts)) return fork;
+    if (resyncs.isAutomatic) return uncheckedFailover;
+    await this.#parts.watch.onLogLost(uncheckedFailover);
+    return null;
   }
 
   /** Reports a lost binlog. Takes a new snapshot into the empty `store` if the settings allow that, or else throws. */
@@ -131,8 +145,9 @@ export class Run {
   /** An offset without an origin on this server gets `end`, the binlog's end, until the next transaction is read. */
   async #originFor(offset: Position | null, end: LogStart, facts: ServerFacts): Promise<string> {
     const stored = offset && originOf(offset);
-    if (stored?.server === serverName(facts)) return originText(stored);
-    return originAt(serverLog(this.#sessions, facts), end, this.#parts.source.block.epoch, stored?.gtid ?? null);
+    const { epoch } = this.#parts.source.block;
+    if (stored?.server === serverName(facts)) return originText({ ...stored, epoch });
+    return originAt(serverLog(this.#sessions, facts), end, epoch, stored?.gtid ?? null);
   }
 
   /**

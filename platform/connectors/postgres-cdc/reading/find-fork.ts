@@ -1,10 +1,10 @@
 // Asks the server whether the stored position is in its history.
 import { createHash } from "node:crypto";
-import { RetriableError } from "@blumfeld/connect";
+import { type Position, RetriableError } from "@blumfeld/connect";
 import { sleep } from "@blumfeld/core/base";
 import { systemClock, systemTimers } from "@blumfeld/host/process";
 import type { Client } from "pg";
-import { nextEpoch } from "../../base/log-position.ts";
+import { nextEpoch, uncheckedFailover } from "../../base/log-position.ts";
 import { endClient } from "../base/database.ts";
 import {
   forkOf,
@@ -16,7 +16,7 @@ import {
   type ServerHistory,
 } from "../base/history.ts";
 import { lsnText, parseLsn } from "../base/lsn.ts";
-import type { StoredPosition } from "../base/position.ts";
+import { readPosition } from "../base/position.ts";
 import { ReplayCheck } from "../base/replay-check.ts";
 import { decodeMessage } from "../replication/pgoutput.ts";
 import { ReplicationStream } from "../replication/replication-stream.ts";
@@ -33,18 +33,36 @@ const silentPollsMax = 2400;
 export interface FoundHistory {
   /** Why the stored position is not in the server's history. Null if it is. */
   readonly fork: string | null;
+  /** Why the topics may have changes that the server lacks, although the run can continue. */
+  readonly doubt?: string;
   /** What the run follows. */
   readonly history: History;
 }
 
 /** The slot must be the connector's, and not be in use. Nothing is confirmed to it. */
-export async function findFork(
+export async function findFork(running: Running, slot: SlotFacts | null): Promise<FoundHistory> {
+  const { from, sent } = running;
+  const server = await withReplication(running, serverHistory);
+  const found = await checkOffset(running, server, from, slot);
+  if (found.fork !== null || !sent) return found;
+  const {
+    fork,
+    history: { epoch },
+  } = await checkOffset(running, server, sent.offset, slot);
+  const isSameTimeline = (readHistory(sent.offset) ?? server).timeline === server.timeline;
+  if (fork !== null || sent.isExact || isSameTimeline) return { fork, history: { ...found.history, epoch } };
+  const history = { ...found.history, epoch: nextEpoch(epoch, systemClock.wallMs()) };
+  return { fork, doubt: uncheckedFailover, history };
+}
+
+async function checkOffset(
   running: Running,
-  stored: StoredPosition | null,
+  server: ServerHistory,
+  offset: Position | null,
   slot: SlotFacts | null,
 ): Promise<FoundHistory> {
-  const server = await withReplication(running, serverHistory);
-  const former = readHistory(running.from);
+  const stored = readPosition(offset);
+  const former = readHistory(offset);
   const optionsHash = createHash("sha256").update(streamOptions(running)).digest("hex").slice(0, 8);
   const confirmedLsn = slot === null || slot.isLost ? null : slot.confirmedLsn;
   const resumeLsn = stored?.commitLsn ?? confirmedLsn ?? 0n;

@@ -4,6 +4,7 @@ import {
   type Config,
   type Position,
   RetriableError,
+  type SentMark,
   type SourceConnector,
   type SourceRecord,
   type SourceTask,
@@ -39,6 +40,7 @@ export class FollowedCopy implements AsyncDisposable {
   onPolled: (records: readonly SourceRecord[]) => Promise<void> | void = () => {};
   readonly #connector: SourceConnector;
   #config: Config;
+  #sent: SentMark | null = null;
   #offsets: { last: Position | null; milestone: Position | null } = { last: null, milestone: null };
   #running: { readonly task: SourceTask; readonly stop: AbortController; readonly done: Promise<void> } | null = null;
 
@@ -63,7 +65,9 @@ export class FollowedCopy implements AsyncDisposable {
       destinations: { topicOf: ({ topic }) => topic, isCompacted: async () => false },
       signal: stop.signal,
       offsets: async () => [this.#offsets.last],
+      sentMark: () => this.#sent,
     });
+    this.#sent = null;
     this.#running = { task, stop, done: this.#pump(task, stop.signal) };
     await eventually(() => expect(this.#offsets.milestone ?? this.failure).not.toBeNull());
     return this;
@@ -98,6 +102,13 @@ export class FollowedCopy implements AsyncDisposable {
   async kill(): Promise<void> {
     await this.stop();
     this.#offsets.last = this.#offsets.milestone;
+  }
+
+  /** Like `kill`, and tells the next task how far this one has sent, as a worker does. */
+  async killWithMark({ isExact }: Pick<SentMark, "isExact">): Promise<void> {
+    await this.stop();
+    this.#sent = { offset: this.#offsets.last!, isExact };
+    await this.kill();
   }
 
   /** The offset that the worker would store now. */

@@ -50,6 +50,38 @@ export function testApplications(open: () => Promise<Shop>, isMariadb: boolean):
   });
 }
 
+async function restart(shop: Shop, server: DatabaseServer, meanwhile: () => unknown): Promise<void> {
+  await server.kill();
+  await meanwhile();
+  await server.start();
+  await eventually(() => shop.sql());
+}
+
+export function testSentChanges(open: () => Promise<Shop>, server: () => DatabaseServer): void {
+  test("a restored disk with the stored offset is a lost log if it lacks what a killed task has sent", async () => {
+    const shop = await open();
+    await shop.sql(...tableT);
+    const [{ data }] = (await shop.sql("SELECT @@datadir AS data")) as [{ data: string }];
+    const backup = join(dirname(data), "before-the-kill");
+    await using copy = await shop.copy("t").start();
+    await equal(shop, copy);
+    await shop.sql("UPDATE t SET zip = 5", "FLUSH ENGINE LOGS");
+    await equal(shop, copy);
+    await copy.killWithMark({ isExact: false });
+    await restart(shop, server(), () => mustRun("cp", ["-a", data, backup]));
+    await copy.start();
+    await shop.sql("DELETE FROM t WHERE id = 1");
+    await equal(shop, copy);
+    await copy.killWithMark({ isExact: true });
+    await restart(shop, server(), () => {
+      rmSync(data, { recursive: true });
+      renameSync(backup, data);
+    });
+    await copy.start(auto);
+    await equal(shop, copy);
+  });
+}
+
 export function testForks(open: () => Promise<Shop>, isMariadb: boolean, server: () => DatabaseServer): void {
   const updates = Array.from({ length: 20 }, (_, zip) => `UPDATE t SET zip = ${zip} WHERE id = 2`);
 
@@ -58,16 +90,10 @@ export function testForks(open: () => Promise<Shop>, isMariadb: boolean, server:
     await shop.sql(...tableT, "CREATE TABLE u (id int PRIMARY KEY)", "INSERT INTO u VALUES (1)", "FLUSH ENGINE LOGS");
     const [{ data }] = (await shop.sql("SELECT @@datadir AS data")) as [{ data: string }];
     const backup = join(dirname(data), "backup");
-    const restart = async (meanwhile: () => unknown): Promise<void> => {
-      await server().kill();
-      await meanwhile();
-      await server().start();
-      await eventually(() => shop.sql());
-    };
     await using copy = await shop.copy("[tuv]").start();
     await equal(shop, copy);
     await copy.stop();
-    await restart(() => mustRun("cp", ["-a", data, backup]));
+    await restart(shop, server(), () => mustRun("cp", ["-a", data, backup]));
     await copy.start();
     await shop.sql(
       "DROP TABLE u",
@@ -78,7 +104,7 @@ export function testForks(open: () => Promise<Shop>, isMariadb: boolean, server:
     await equal(shop, copy);
     await copy.resync("u");
     await copy.stop();
-    await restart(() => {
+    await restart(shop, server(), () => {
       rmSync(data, { recursive: true });
       renameSync(backup, data);
     });

@@ -5,7 +5,7 @@ import mysql from "mysql2/promise";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { type DatabaseServer, databasePassword, startMariadb, startMysql } from "../connect/databases.ts";
 import { eventually, FollowedCopy } from "./followed-copy.ts";
-import { testApplications, testForks } from "./mysql-operations.ts";
+import { testApplications, testForks, testSentChanges } from "./mysql-operations.ts";
 import { auto, equal, type Migration, type Shop, tableT, testResyncs } from "./resync-cases.ts";
 
 const serverOptions = ["--log-bin=bin", "--binlog-format=ROW", "--server-id=1", "--innodb-flush-log-at-trx-commit=0"];
@@ -89,6 +89,7 @@ export function testMysqlResyncs(isMariadb: boolean): void {
   });
   testBinlogs(open);
   testApplications(open, isMariadb);
+  testSentChanges(open, () => server);
   testForks(open, isMariadb, () => server);
 }
 

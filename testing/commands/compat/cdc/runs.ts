@@ -43,6 +43,7 @@ const runs: readonly CdcRun[] = [
       "mysql-delivery.long",
       "mysql-kills.long",
       "mysql-servers.long",
+      "mysql-replica.long",
       "debezium-turns.long",
     ],
     async prepare() {

@@ -1,0 +1,90 @@
+// What the next task finds if a task is killed at some moment.
+import { VirtualClock } from "@blumfeld/testing/support/mqtt/virtual-clock.ts";
+import { expect, test, vi } from "vitest";
+import type { SourceOffset } from "../../api/connector.ts";
+import type { Position } from "../../api/record.ts";
+import type { ConvertedBatch } from "./delivery.ts";
+import { burstMarksMax, SentMarks, type SentMarksOptions } from "./sent-marks.ts";
+
+const partition = { server: "a" };
+
+async function lab(first: Position | null) {
+  const clock = new VirtualClock();
+  let stored = first;
+  const warn = vi.fn();
+  const write = vi.fn(async (offsets: readonly SourceOffset[]) => {
+    stored = offsets[0]!.offset;
+  });
+  const control = { clock, timers: clock.timersOf({ isAlive: true }), logger: { warn } };
+  const options = { control, offsets: { write, newest: async () => [stored] }, timeoutMs: 5000 };
+  async function start() {
+    const marks = new SentMarks(options as unknown as SentMarksOptions);
+    const [from] = await marks.newest([partition]);
+    const send = (sourceOffset: Position, converted = [{}]) =>
+      marks.beforeSend({ polled: [{ sourceOffset }], converted } as unknown as ConvertedBatch);
+    return { marks, from, send };
+  }
+  return { ...(await start()), clock, start, warn, write, left: async () => (await start()).marks.inherited };
+}
+
+test("a mark is stored before its records, and goes when the offset reaches it", async () => {
+  const first = { at: 1, row: 2, file: "f" };
+  const { left, marks, send, start } = await lab(first);
+  const offset = { at: 2n ** 60n, file: "f" };
+  await send(offset);
+  expect([(await start()).from, await left()]).toEqual([first, { offset, isExact: true }]);
+  await marks.write([{ partition, offset }]);
+  expect(await left()).toBeNull();
+});
+
+test.each([
+  [{}, 1000],
+  [{ state: "x".repeat(2988) }, 3000],
+])("a busy task stores inexact marks at intervals, until it is quiet (%#)", async (first, intervalMs) => {
+  const { clock, left, send, write } = await lab(first);
+  for (let at = 0; at <= 99; at++) await send({ at });
+  clock.run(intervalMs - 1);
+  expect(await left()).toEqual({ offset: { at: burstMarksMax }, isExact: false });
+  clock.run(1);
+  expect(await left()).toEqual({ offset: { at: 99 }, isExact: false });
+  clock.run(9 * intervalMs);
+  expect(await left()).toEqual({ offset: { at: 99 }, isExact: true });
+  expect(write).toHaveBeenCalledTimes(burstMarksMax + 3);
+  await send({ at: 100 });
+  expect(await left()).toEqual({ offset: { at: 100 }, isExact: true });
+});
+
+test.each([false, true])("the end of a task makes its mark exact, unless it was closed (%s)", async (isClosed) => {
+  const { left, marks, send } = await lab({});
+  for (let at = 0; at <= 99; at++) await send({ at });
+  await marks.write([{ partition, offset: { at: 99 } }]);
+  if (isClosed) marks.close();
+  await marks.settle();
+  expect(await left()).toEqual(isClosed ? { offset: { at: 99 }, isExact: false } : null);
+});
+
+test.each([
+  [
+    { at: 1, "blumfeld.state": "new" },
+    { offset: { at: 5 }, isExact: true },
+  ],
+  [{ at: 6 }, null],
+])("an inherited mark stays until the task moves on: %j", async (offset, expected) => {
+  const { left, send, start, write } = await lab({ at: 1 });
+  await send({ at: 5 });
+  const next = await start();
+  await next.send(offset, []);
+  expect(write).toHaveBeenCalledOnce();
+  await next.marks.write([{ partition, offset }]);
+  expect(await left()).toEqual(expected);
+});
+
+test("a mark needs a stored offset, and a failed write is logged", async () => {
+  const { marks, send, warn, write } = await lab(null);
+  await send({ at: 1 });
+  expect(write).not.toHaveBeenCalled();
+  await marks.write([{ partition, offset: { at: 1 } }]);
+  write.mockRejectedValueOnce(new Error("away"));
+  await send({ at: 2 });
+  expect(warn).toHaveBeenCalledExactlyOnceWith({ error: "Error: away" }, expect.any(String));
+});
