@@ -45,3 +45,14 @@ test.concurrent.each([false, true])(
     await copy.stop();
   },
 );
+
+test("with a hidden oplog, a replaced deployment is noticed although no change was streamed", async () => {
+  await using first = await deployment(true);
+  await using copy = await new FollowedCopy(mongodbCdc, { ...first.config, "topic.prefix": "m" }).start();
+  await eventually(() => expect(Object.keys(copy.offset!).join()).toMatch(/^(?!.*initsync).*blumfeld\.event/));
+  await copy.stop();
+  await using second = await deployment(true);
+  await copy.start(second.config);
+  await eventually(() => expect(String(copy.failure)).toContain("restored or replaced"));
+  await copy.stop();
+});

@@ -13,6 +13,7 @@ import type { Position, SourceRecord, SourceTask } from "@blumfeld/connect";
 import { assert, type Logger, sleep } from "@blumfeld/core/base";
 import { systemClock, systemTimers } from "@blumfeld/host/process";
 import { type Document, Long, type MongoClient, MongoServerError, Timestamp } from "mongodb";
+import { eventBefore, type TokenBatch } from "./earlier-event.ts";
 import { mongoFailureClass } from "./failure-class.ts";
 import { clusterTimeOf, isEventToken, isInOplog, lastEventField } from "./history-check.ts";
 import { batchesPerMark, OplogMarks } from "./oplog-marks.ts";
@@ -52,6 +53,8 @@ export interface FollowPlan {
   readonly token: string | null;
   /** The stored offset that has this token. */
   readonly from: Position | null;
+  /** The token up to which a killed task has sent records beyond `token`. */
+  readonly sentToken?: string | null;
   /** Whether the existing documents are read before the changes. */
   readonly isCopying: boolean;
   /** What an offset has in addition while the copy is unfinished. */
@@ -84,6 +87,7 @@ export interface FollowPlan {
 
 const pollWaitMs = 500;
 const retryWaitMs = 500;
+const searchAwaitMs = 10;
 /** Without heartbeats, the position is stored this often. */
 const idleOffsetMs = 10_000;
 /** The server's error code ChangeStreamHistoryLost. */
@@ -173,7 +177,7 @@ export class ChangeStreamFollower implements SourceTask {
         await this.#connect();
         if (!(await this.#isInHistory())) throw new HistoryLost();
         // A copy that starts again keeps its token, or a document deleted in between would stay in the topic.
-        this.#token ??= await this.#presentToken();
+        if (this.#token === null) await this.#beginNow();
         await this.#plan.onConnected?.(isCopying);
         if (isCopying) {
           // The token is stored before the copy, with a mark that tells a restarted task that the copy is unfinished.
@@ -224,32 +228,59 @@ export class ChangeStreamFollower implements SourceTask {
 
   /** False if the deployment is known to lack what was read before. */
   async #isInHistory(): Promise<boolean> {
-    const time = clusterTimeOf(this.#token ?? "");
-    // A source that only copies never moves its token, which therefore falls out of the oplog.
-    if (time === null || !this.#plan.isStreaming) return true;
-    return (await isInOplog(this.#client, time)) ?? this.#hasLastEvent();
+    if (!(await this.#hasToken(this.#token, this.#eventToken))) return false;
+    const { sentToken, token } = this.#plan;
+    if (!sentToken || this.#token !== token) return true;
+    return this.#hasToken(sentToken, isEventToken(sentToken) ? sentToken : null);
   }
 
-  async #hasLastEvent(): Promise<boolean> {
-    const time = clusterTimeOf(this.#eventToken ?? "");
+  async #hasToken(token: string | null, eventToken: string | null): Promise<boolean> {
+    const time = clusterTimeOf(token ?? "");
+    // A source that only copies never moves its token, which therefore falls out of the oplog.
+    if (time === null || !this.#plan.isStreaming) return true;
+    return (await isInOplog(this.#client, time)) ?? this.#hasEvent(eventToken);
+  }
+
+  async #hasEvent(eventToken: string | null): Promise<boolean> {
+    const time = clusterTimeOf(eventToken ?? "");
     if (time === null) return true;
-    const { awaitMs, scope, streamOptions } = this.#plan;
-    const $changeStream: Document = { startAtOperationTime: new Timestamp(time) };
-    if (scope.db === "") $changeStream.allChangesForCluster = true;
-    if (streamOptions.showExpandedEvents) $changeStream.showExpandedEvents = true;
-    const pipeline = [{ $changeStream }, { $project: { _id: 1 } }];
     try {
-      for await (const { documents, kill, token } of this.#aggregate(scope, { pipeline }, { maxTimeMS: awaitMs })) {
-        const reached = clusterTimeOf(documents[0]?.get("_id")?.get("_data")?.text ?? token ?? "") ?? 0n;
-        if (documents.length === 0 && reached <= time) continue;
-        await kill();
-        return reached === time;
+      for await (const { events, reached } of this.#tokensFrom(time, this.#plan.awaitMs)) {
+        if (events.length > 0) return clusterTimeOf(events[0]!) === time;
+        if (reached > time) return false;
       }
     } catch (error) {
       // The event is older than the oplog, which says nothing about the later position.
       if (!isPositionLost(error)) throw error;
     }
     return true;
+  }
+
+  /** Yields the tokens of all events in the scope from a cluster time on. */
+  async *#tokensFrom(start: bigint, maxTimeMS: number): AsyncGenerator<TokenBatch> {
+    const { scope, streamOptions } = this.#plan;
+    const $changeStream: Document = { startAtOperationTime: new Timestamp(start) };
+    if (scope.db === "") $changeStream.allChangesForCluster = true;
+    if (streamOptions.showExpandedEvents) $changeStream.showExpandedEvents = true;
+    const pipeline = [{ $changeStream }, { $project: { _id: 1 } }];
+    for await (const { documents, kill, token } of this.#aggregate(scope, { pipeline }, { maxTimeMS })) {
+      const events = documents.map((event) => event.get("_id")!.get("_data")!.text);
+      let wantsMore = false;
+      try {
+        yield { events, reached: clusterTimeOf(token ?? "") ?? 0n };
+        wantsMore = true;
+      } finally {
+        if (!wantsMore) await kill();
+      }
+    }
+  }
+
+  /** Takes the first token, and an event that stands for its history if the oplog cannot be read. */
+  async #beginNow(): Promise<void> {
+    this.#token = await this.#presentToken();
+    const time = clusterTimeOf(this.#token ?? "");
+    if (time === null || !this.#plan.isStreaming || (await isInOplog(this.#client, time)) !== null) return;
+    this.#eventToken = await eventBefore(time, (start) => this.#tokensFrom(start, searchAwaitMs), systemClock);
   }
 
   /** The cluster time of the primary's last write. */

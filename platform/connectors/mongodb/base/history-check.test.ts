@@ -1,5 +1,5 @@
 // A source continues only on a deployment that has its history. The double's times count its events.
-import type { Position } from "@blumfeld/connect";
+import type { Position, SentMark } from "@blumfeld/connect";
 import { startSource } from "@blumfeld/testing/support/connect/connector-lab.ts";
 import { type Document, Long, Timestamp } from "mongodb";
 import { expect, test } from "vitest";
@@ -12,12 +12,21 @@ const eventAt = (second: number): string => `${tokenAt(second)}2B042C0100`;
 const lost = "restored or replaced";
 
 /** Returns the first offset that a task stores after the time 5, or its failure. */
-async function outcome(faultOf: MongodbDouble["faultOf"], stored: Position = {}, settings = {}): Promise<string> {
+async function outcome(
+  faultOf: MongodbDouble["faultOf"],
+  stored: Position = {},
+  settings = {},
+  sent: SentMark | null = null,
+): Promise<string> {
   await using server = await MongodbDouble.start();
   server.faultOf = faultOf;
   const config = { "mongodb.connection.string": server.uri, "topic.prefix": "m", ...settings };
   const offset = { resume_token: tokenAt(5), ...stored };
-  await using source = await startSource(mongodbCdc, config, [{ partition: { server_id: "m" }, offset }]);
+  const connector: typeof mongodbCdc = {
+    ...mongodbCdc,
+    startTask: (context) => mongodbCdc.startTask({ ...context, sentMark: () => sent }),
+  };
+  await using source = await startSource(connector, config, [{ partition: { server_id: "m" }, offset }]);
   try {
     for (;;) {
       const record = (await source.task.poll()).find(({ sourceOffset }) => sourceOffset.sec === 5);
@@ -78,4 +87,10 @@ test("a source that only copies needs no position in the oplog", async () => {
   const cursor = { id: Long.ZERO, ns: "local.oplog.rs", firstBatch: [{ ts: new Timestamp({ t: 9, i: 1 }) }] };
   const oplog = ({ find }: Document) => (find === "oplog.rs" ? { ok: 1, cursor } : null);
   expect(await outcome(oplog, {}, { "snapshot.mode": "initial_only" })).toContain("continues");
+});
+
+test("the deployment must also have what a killed task has sent beyond the offset", async () => {
+  const sent = { offset: { resume_token: eventAt(7) }, isExact: true };
+  expect(await outcome(searched(batch(7)), {}, {}, sent)).toContain("continues");
+  expect(await outcome(searched(batch(8)), {}, {}, sent)).toContain(lost);
 });

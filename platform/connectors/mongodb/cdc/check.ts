@@ -10,7 +10,7 @@ const unauthorizedCode = 13;
 const hiddenOplog = lacking(
   "warning",
   "restores",
-  "the oplog cannot be read, so a restore is noticed only if it loses a change that the connector has streamed",
+  "the oplog cannot be read, so a restore is noticed only if it loses a change that the connector has seen in a change stream",
   { nextStep: "On a replica set, give the user the role read on local; otherwise run blum verify after a restore" },
 );
 

@@ -116,6 +116,7 @@ export class MongodbReader implements ChangeReader {
       client,
       {
         ...plan,
+        sentToken: from && run.sent ? tokenOf(run.sent.offset) : null,
         onConnected: async (isCopying) => {
           const listed = await follower.collections();
           await watch.begin(listed, isCopying);
