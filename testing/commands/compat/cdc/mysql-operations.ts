@@ -51,6 +51,8 @@ export function testApplications(open: () => Promise<Shop>, isMariadb: boolean):
 }
 
 async function restart(shop: Shop, server: DatabaseServer, meanwhile: () => unknown): Promise<void> {
+  // Otherwise the kill loses commits that the binlog has. With the setting 0, MariaDB may not flush even on request.
+  await shop.sql("SET GLOBAL innodb_flush_log_at_trx_commit=1", "FLUSH ENGINE LOGS");
   await server.kill();
   await meanwhile();
   await server.start();
@@ -65,7 +67,7 @@ export function testSentChanges(open: () => Promise<Shop>, server: () => Databas
     const backup = join(dirname(data), "before-the-kill");
     await using copy = await shop.copy("t").start();
     await equal(shop, copy);
-    await shop.sql("UPDATE t SET zip = 5", "FLUSH ENGINE LOGS");
+    await shop.sql("UPDATE t SET zip = 5");
     await equal(shop, copy);
     await copy.killWithMark({ isExact: false });
     await restart(shop, server(), () => mustRun("cp", ["-a", data, backup]));
@@ -87,7 +89,7 @@ export function testForks(open: () => Promise<Shop>, isMariadb: boolean, server:
 
   test("a restored disk is a lost log although the server has passed the position again, and a restart is none", async () => {
     const shop = await open();
-    await shop.sql(...tableT, "CREATE TABLE u (id int PRIMARY KEY)", "INSERT INTO u VALUES (1)", "FLUSH ENGINE LOGS");
+    await shop.sql(...tableT, "CREATE TABLE u (id int PRIMARY KEY)", "INSERT INTO u VALUES (1)");
     const [{ data }] = (await shop.sql("SELECT @@datadir AS data")) as [{ data: string }];
     const backup = join(dirname(data), "backup");
     await using copy = await shop.copy("[tuv]").start();

@@ -10,7 +10,8 @@ const options = ["--gtid-mode=ON", "--enforce-gtid-consistency=ON"];
 const at = ({ port }: DatabaseServer) => ({ "database.port": String(port) });
 
 async function sql({ port }: DatabaseServer, ...statements: string[]): Promise<Record<string, unknown>[]> {
-  const connection = await mysql.createConnection({ host: "127.0.0.1", port, user: "blumfeld", password });
+  const login = { user: "blumfeld", password, allowPublicKeyRetrieval: true };
+  const connection = await mysql.createConnection({ host: "127.0.0.1", port, ...login });
   try {
     let rows: unknown;
     for (const statement of statements) [rows] = await connection.query(statement);
