@@ -1,5 +1,6 @@
 // Reads the captured tables for `blum verify`. Values are read exactly, whatever the connector's settings make of them
 // in records, so a setting that rounds shows as a difference.
+
 import type { CapturedTables, Cell, Config, RowsRequest, SettingsOf, SourceTable } from "@blumfeld/connect";
 import { KeyChoice, TableChoice, TopicNames, tableText } from "../cdc/index.ts";
 import { recordCellOf } from "../compare/cells.ts";
@@ -16,6 +17,7 @@ import type { mysqlSettings } from "./reader/settings.ts";
 import { currentStart } from "./reader/snapshot-lock.ts";
 import { type FoundTable, findTables } from "./reader/snapshot-schema.ts";
 import { columnList, quoteName, quoteTable } from "./reader/sql-text.ts";
+import { unreadRowsTimeout } from "./reader/watchdog.ts";
 import { Catalog } from "./tables/catalog.ts";
 import type { TableDefinition } from "./tables/definitions.ts";
 import { type RowFormat, RowFormats } from "./values/table-format.ts";
@@ -90,6 +92,7 @@ async function openTable(server: Server, found: FoundTable): Promise<SourceTable
     async read(request) {
       const own = await sessions.connect();
       try {
+        await own.query(`SET SESSION ${unreadRowsTimeout}`);
         await yielding(sessions, own, found, () => read(own, definition, exact, skipped, request));
       } finally {
         sessions.end(own);

@@ -63,6 +63,19 @@ test("LOCK TABLES on another database is not enough", async () => {
   expect(await complaints({}, { TABLE_ROWS: [["other", "a", "1"]] })).toContain("may lock neither");
 });
 
+test.each([
+  ["sh%", "shop", false],
+  ["sh_p", "shop", false],
+  ["a\\_``b", "a_`b", false],
+  ["sh\\_p", "shop", true],
+  ["sh.p", "shop", true],
+  ["sh_", "shop", true],
+  ["hop", "shop", true],
+])("LOCK TABLES on %s, with the database %s", async (granted, database, isWarned) => {
+  const answers = { GRANTS: [[`GRANT LOCK TABLES ON \`${granted}\`.* TO cdc`]], TABLE_ROWS: [[database, "a", "1"]] };
+  expect((await complaints({}, answers)).includes("may lock neither")).toBe(isWarned);
+});
+
 test("the risk of locking many tables is announced", async () => {
   const many = { TABLE_ROWS: Array.from({ length: 17 }, () => ["shop", "a", "1"]) };
   const asRoot = { ...many, GRANTS: [["GRANT ALL PRIVILEGES ON *.* TO cdc"]] };

@@ -11,7 +11,7 @@ import { idOf, isBuiltIn } from "./reader/schema-store.ts";
 import { learnFacts, type ServerFacts } from "./reader/server-facts.ts";
 import { findTables } from "./reader/snapshot-schema.ts";
 import { quoteTable } from "./reader/sql-text.ts";
-import { lockersMax } from "./reader/write-pause.ts";
+import { firstLockersMax } from "./reader/write-pause.ts";
 import type { TableName } from "./tables/definitions.ts";
 
 const connectTimeoutMs = 10_000;
@@ -141,6 +141,15 @@ async function mayRead(connection: ServerConnection, tables: readonly TableName[
   }
 }
 
+/** In a grant's database, `%` and `_` are wildcards unless a backslash precedes them. */
+function databasePattern(granted: string): RegExp {
+  const source = granted.replaceAll("``", "`").replace(/\\?(.)/gu, (whole, character: string) => {
+    if (whole === "%") return ".*";
+    return whole === "_" ? "." : `\\u{${character.codePointAt(0)!.toString(16)}}`;
+  });
+  return new RegExp(`^${source}$`, "u");
+}
+
 async function checkRights(
   connection: ServerConnection,
   tables: readonly TableName[],
@@ -166,8 +175,9 @@ async function checkRights(
   ];
   const lockable = grants
     .flatMap((grant) => /^GRANT .*(?:LOCK TABLES|ALL PRIVILEGES).* ON `(.*)`\.\* /.exec(grant)?.[1] ?? [])
-    .map((database) => database.replaceAll("\\", ""));
-  const mayLockTables = tables.length > 0 && tables.every(({ database }) => lockable.includes(database));
+    .map(databasePattern);
+  const mayLockTables =
+    lockable.length > 0 && tables.every(({ database }) => lockable.some((pattern) => pattern.test(database)));
   if (!has(["RELOAD", "LOCK TABLES"]) && !mayLockTables)
     findings.push(
       lacking("warning", "rights", `${user} may lock neither the server nor tables for the beginning of a snapshot`, {
@@ -175,12 +185,12 @@ async function checkRights(
         nextStep: "MariaDB needs no lock; for MySQL, snapshot.locking.mode=none does without",
       }),
     );
-  if (!isMariadb && tables.length > lockersMax && (!has(["RELOAD"]) || provider?.refusesServerLock))
+  if (!isMariadb && tables.length > firstLockersMax && (!has(["RELOAD"]) || provider?.refusesServerLock))
     findings.push(
       lacking(
         "warning",
         "locks",
-        `the first snapshot locks ${tables.length} tables instead of the server; in that half second, a transaction that writes to several of them may fail with a deadlock`,
+        `the first snapshot locks ${tables.length} tables instead of the server; it needs a connection for each busy one, and does not begin while half of the free connections are too few`,
         {
           nextStep:
             "Start at a quiet time, or set snapshot.locking.mode=none; except on RDS, granting RELOAD avoids it too",

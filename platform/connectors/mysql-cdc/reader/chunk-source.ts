@@ -11,6 +11,7 @@ import { explained } from "./problems.ts";
 import type { SchemaStore } from "./schema-store.ts";
 import type { Sessions } from "./sessions.ts";
 import { columnList, quoteName, quoteTable, quoteText } from "./sql-text.ts";
+import { unreadRowsTimeout } from "./watchdog.ts";
 
 export interface ChunkSourceOptions {
   readonly sessions: Sessions;
@@ -64,7 +65,7 @@ class MysqlChunkSource implements ChunkSource {
   async #open(): Promise<ServerConnection> {
     const { queryTimeout, sessions } = this.#options;
     const connection = await sessions.connect();
-    await connection.query(`SET SESSION ${queryTimeout}`);
+    await connection.query(`SET SESSION ${queryTimeout}, ${unreadRowsTimeout}`);
     return connection;
   }
 

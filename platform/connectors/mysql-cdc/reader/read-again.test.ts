@@ -17,7 +17,7 @@ test("a reading begins again if its missing table is created before the snapshot
     choice: { has: () => true },
     config: {},
     facts: { isMariadb: true, version: 101_106, variables: new Map() },
-    sessions: { connect: async () => ({ query }), end: vi.fn() },
+    sessions: { connect: async () => ({ query }), end: vi.fn(), idOf: () => "7" },
   };
   const progress = { reach: async (start: unknown) => start };
   const reading = { signal: new AbortController().signal, lockHolder: { rowCount: () => 0 } };

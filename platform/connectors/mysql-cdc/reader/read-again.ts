@@ -1,4 +1,5 @@
 // MySQL's part in reading one table again: a snapshot on a connection of its own, and its place in the binlog.
+
 import { RetriableError, type SourceRecord } from "@blumfeld/connect";
 import { backoffMs, sleep } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
@@ -24,6 +25,7 @@ import { tableRows } from "./snapshot-query.ts";
 import { type FoundTable, findTables, isMissing, readDefinitions } from "./snapshot-schema.ts";
 import type { SourceFields } from "./source-fields.ts";
 import { quoteTable } from "./sql-text.ts";
+import { Watchdog } from "./watchdog.ts";
 
 export interface ResyncParts {
   readonly options: SnapshotOptions;
@@ -59,7 +61,9 @@ export async function readAgain(parts: ResyncParts, id: TableId, reading: TableR
   if (!choice.has(id)) throw new Error("the connector does not get its changes; add it to table.include.list");
   let connection: ServerConnection | undefined;
   const held = new HeldTables(sessions);
+  const watchdog = new Watchdog({ sessions, logger, timers: systemTimers });
   const close = (): void => {
+    watchdog.close();
     held.close();
     if (connection !== undefined) sessions.end(connection);
   };
@@ -81,6 +85,7 @@ export async function readAgain(parts: ResyncParts, id: TableId, reading: TableR
       },
       async () => {
         connection = await sessions.connect();
+        await watchdog.watch(connection);
         await read(parts, id, reading, connection, held);
       },
     );

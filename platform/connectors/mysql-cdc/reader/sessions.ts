@@ -62,6 +62,10 @@ export class Sessions {
     }
   }
 
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
   idOf(connection: ServerConnection): string {
     return this.#ids.get(connection)!;
   }

@@ -1,5 +1,6 @@
 // Begins a transaction that sees the database as it was at one moment, and finds the position of this moment in the binlog. In MySQL, programs that write have
 // to wait for a few milliseconds while both happen. In MariaDB they never wait, because it tells the position at which a transaction has begun.
+
 import { systemTimers } from "@blumfeld/host/process";
 import type { LogStart } from "../position/log-position.ts";
 import type { ServerConnection } from "../protocol/connection.ts";
@@ -7,7 +8,8 @@ import type { TableName } from "../tables/definitions.ts";
 import type { ServerFacts } from "./server-facts.ts";
 import type { Sessions } from "./sessions.ts";
 import { quoteText } from "./sql-text.ts";
-import { withWritesPaused } from "./write-pause.ts";
+import { type WritePause, withWritesPaused } from "./write-pause.ts";
+import { writtenBetween } from "./written-tables.ts";
 
 export interface SnapshotLockOptions {
   readonly sessions: Sessions;
@@ -51,7 +53,17 @@ export async function beginSnapshot(reader: ServerConnection, options: SnapshotL
   const connect = options.locker === null ? open : undefined;
   try {
     const { lockTimeoutMs, locksOnlyTables: prefersTables = false, tables } = options;
-    const pause = { timers: systemTimers, locker, connect, other: reader, tables, prefersTables, lockTimeoutMs };
+    const pause: WritePause = {
+      timers: systemTimers,
+      locker,
+      connect,
+      other: reader,
+      tables,
+      prefersTables,
+      lockTimeoutMs,
+      logEnd: () => currentStart(reader, facts),
+      writtenBetween: (from, to, unlocked) => writtenBetween(reader, from, to, unlocked),
+    };
     return await withWritesPaused(pause, async () => {
       await reader.query(beginning);
       return currentStart(reader, facts);

@@ -20,7 +20,7 @@ export interface FoundTable extends TableName {
 }
 
 /** All tables except those of the server itself, ordered by name. */
-export async function findTables(connection: ServerConnection): Promise<FoundTable[]> {
+export async function findTables(connection: Pick<ServerConnection, "query">): Promise<FoundTable[]> {
   const tables = (await connection.query(tablesQuery))
     .map(([database, name, rowCount]) => ({ database: database!, name: name!, rowCount: Number(rowCount) }))
     .filter(({ database }) => !isBuiltIn(database));

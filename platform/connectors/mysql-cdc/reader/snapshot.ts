@@ -1,4 +1,5 @@
 // Takes a snapshot: reads the definitions and rows of the tables as they were at one moment, and finds the position of this moment in the binlog.
+
 import type { Position, SourceRecord } from "@blumfeld/connect";
 import { RetriableError } from "@blumfeld/connect";
 import type { Logger } from "@blumfeld/core/base";
@@ -38,6 +39,7 @@ import {
 } from "./snapshot-schema.ts";
 import type { ChangePlace, SourceFields } from "./source-fields.ts";
 import { quoteTable } from "./sql-text.ts";
+import { type Queries, Watchdog } from "./watchdog.ts";
 
 export interface SnapshotOptions {
   readonly sessions: Sessions;
@@ -80,6 +82,7 @@ interface SnapshotRun {
   readonly guard: ServerConnection;
   readonly locker: ServerConnection | null;
   readonly held: HeldTables;
+  readonly watchdog: Watchdog;
   rowCount: number;
 }
 
@@ -99,9 +102,11 @@ export class Snapshot {
     const reader = await sessions.connect();
     const guard = await sessions.connect();
     const locker = this.#options.isLockKept ? await sessions.connect() : null;
-    const run: SnapshotRun = { reader, guard, locker, held: new HeldTables(sessions), rowCount: 0 };
+    const watchdog = new Watchdog({ sessions, logger, timers: systemTimers });
+    const run: SnapshotRun = { reader, guard, locker, watchdog, held: new HeldTables(sessions), rowCount: 0 };
     const close = (): void => {
       run.held.close();
+      watchdog.close();
       for (const connection of [guard, reader, locker]) if (connection !== null) sessions.end(connection);
     };
     const holder: LockHolder = {
@@ -128,10 +133,13 @@ export class Snapshot {
 
   async #read(run: SnapshotRun, rowsOf: NamePatterns | null): Promise<LogStart> {
     const { facts, logger, sessions, source } = this.#options;
-    const { guard, locker, reader } = run;
+    const { locker, reader, watchdog } = run;
+    const guard = await watchdog.pulseOn(run.guard);
+    await watchdog.watch(reader, guard);
     const found = await findTables(guard);
-    const captured = await this.#hold(run, found);
+    const captured = await this.#hold(guard, run.held, found);
     const place = await beginSnapshot(reader, { ...this.#options, tables: captured, locker });
+    if (locker !== null) await watchdog.pulseOn(locker);
     await reader.query("SAVEPOINT unlocked");
     const start = { ...place, origin: await originAt(serverLog(sessions, facts), place, source.block.epoch) };
     await this.#checkNoneIsNew(guard, found);
@@ -141,7 +149,7 @@ export class Snapshot {
     );
     const offset = { ...this.#offsetOf(start), [originField]: start.origin };
     const changes = await this.#readSchema(reader, found, offset);
-    sessions.end(guard);
+    await guard.query("ROLLBACK AND NO CHAIN NO RELEASE");
     await releaseTables(run);
     const wanted =
       rowsOf === null
@@ -156,7 +164,7 @@ export class Snapshot {
   }
 
   /** A table that was created between the listing and the snapshot's position is in neither the snapshot nor the binlog. */
-  async #checkNoneIsNew(connection: ServerConnection, found: readonly FoundTable[]): Promise<void> {
+  async #checkNoneIsNew(connection: Queries, found: readonly FoundTable[]): Promise<void> {
     const known = new Set(found.map(quoteTable));
     const added = (await findTables(connection)).find(
       (table) => this.#options.store.reads(table) && !known.has(quoteTable(table)),
@@ -168,7 +176,7 @@ export class Snapshot {
    * Begins a transaction on the connection `guard`, and queries each table that the connector reads. Returns the tables that exist. Until the transaction ends,
    * the server lets nobody alter these tables, so that their definitions fit the rows.
    */
-  async #hold({ guard, held }: SnapshotRun, found: readonly FoundTable[]): Promise<FoundTable[]> {
+  async #hold(guard: Queries, held: HeldTables, found: readonly FoundTable[]): Promise<FoundTable[]> {
     const existing: FoundTable[] = [];
     // The guard must not wait long for one table while it holds others.
     await guard.query("SET SESSION lock_wait_timeout=1");

@@ -6,12 +6,14 @@ import { type WritePause, withWritesPaused } from "./write-pause.ts";
 /** What the server does with each request for a lock: it lets it wait, or fails it with a number. Then it grants them. */
 type Answer = "waits" | number;
 
+const start = { file: "begun", position: 4, gtids: null, eventsDone: 0, rowsDone: 0 };
+
 /** Returns the first word of each statement that locks or kills, the long waits in between, and the outcome. */
 async function steps(
   answers: Answer[],
   options: Partial<WritePause> = {},
   usedAt = (_: number): string[] => [],
-  begin = async () => "begun",
+  begin = async () => start,
 ) {
   const seen: (string | number)[] = [];
   let sampleCount = 0;
@@ -28,6 +30,7 @@ async function steps(
     });
   };
   const kill = async (sql: string) => {
+    if (!sql.startsWith("KILL")) return [["100", "40"]];
     seen.push(sql);
     interrupt(new ServerError(1317, "", "interrupted"));
     return [];
@@ -49,9 +52,16 @@ async function steps(
     tables,
     prefersTables: false,
     lockTimeoutMs: 4500,
+    logEnd: async () => start,
+    writtenBetween: async () => [],
     ...options,
   };
-  seen.push(await withWritesPaused(pause, begin).catch((error: Error) => error.message));
+  seen.push(
+    await withWritesPaused(pause, begin).then(
+      ({ file }) => file,
+      (error: Error) => error.message,
+    ),
+  );
   return seen.join(" ");
 }
 
@@ -81,15 +91,32 @@ test("each table has a connection, so that no transaction is the victim of a dea
   expect(await steps([1045, "waits"], tablesOf(2))).toBe(
     "FLUSH LOCK LOCK 500 KILL QUERY 7 UNLOCK 1000 LOCK LOCK begun",
   );
-  expect(await steps([1045, 1226], tablesOf(2))).toBe("FLUSH LOCK begun");
+  expect(await steps([1045, 1226], tablesOf(2))).toBe("FLUSH LOCK UNLOCK LOCK UNLOCK begun");
   expect(await steps([1045], { ...tablesOf(2), connect: undefined })).toBe("FLUSH LOCK begun");
   expect(await steps([1045], { ...tablesOf(2), connect: () => Promise.reject(new Error("down")) })).toBe("FLUSH down");
 });
 
-test("tables share connections only if the server may not be locked", async () => {
+test("tables stay without a lock only if the server may not be locked", async () => {
   expect(await steps([1205], tablesOf(16))).toBe(`FLUSH 1000 ${"LOCK ".repeat(16)}begun`);
   expect(await steps([1205], tablesOf(17))).toBe("FLUSH 1000 FLUSH begun");
-  expect(await steps([1045], tablesOf(17))).toBe(`FLUSH ${"LOCK ".repeat(16)}begun`);
+  expect(await steps([1045], tablesOf(17))).toBe(`FLUSH LOCK UNLOCK ${"LOCK ".repeat(16)}${"UNLOCK ".repeat(16)}begun`);
+  expect(await steps([1045, 1205], tablesOf(17))).toMatch(/^FLUSH LOCK UNLOCK 1000 LOCK UNLOCK LOCK .* begun$/);
+  expect(await steps([1045, 1044], tablesOf(17))).toBe("FLUSH LOCK UNLOCK refused (error 1044)");
+});
+
+test("a table that was written to without a lock gets one in the next round", async () => {
+  const counts: number[] = [];
+  const writtenBetween: WritePause["writtenBetween"] = async (_, __, tables) => {
+    counts.push(tables.length);
+    return tables.filter(({ name }) => name === "t99");
+  };
+  expect(await steps([], { ...tablesOf(100), prefersTables: true, writtenBetween })).toMatch(/UNLOCK 1000 .* begun$/);
+  expect(counts).toEqual([84, 68]);
+});
+
+test("the lockers take at most half of the free connections, and then the snapshot says what it lacks", async () => {
+  const writtenBetween: WritePause["writtenBetween"] = async (_, __, tables) => tables;
+  expect(await steps([], { ...tablesOf(100), prefersTables: true, writtenBetween })).toContain("58 were too few");
 });
 
 test("the lock is held for a second at most", async () => {
