@@ -1,5 +1,6 @@
 // Reads the captured tables for `blum verify`. Values are read exactly, whatever the connector's settings make of them
 // in records, so a setting that rounds shows as a difference.
+
 import type { CapturedTables, Cell, Config, RowsRequest, SourceTable, WriteCell } from "@blumfeld/connect";
 import { systemTimers } from "@blumfeld/host/process";
 import { type Column, KeyChoice, TableChoice, type TableId, TopicNames, tableText } from "../cdc/index.ts";
@@ -10,16 +11,21 @@ import { readPosition } from "./base/position.ts";
 import { isOn, publicationOf, valueModes } from "./base/settings.ts";
 import { quoted, tableSql } from "./base/sql.ts";
 import { TypeCatalog } from "./base/type-catalog.ts";
-import { yielding } from "./base/yielding.ts";
+import { type Yielding, yielding } from "./base/yielding.ts";
 import { chooseTables } from "./catalog/partitions.ts";
 import { readPublication } from "./catalog/publication.ts";
 import { guardedTables } from "./catalog/row-security.ts";
 import { TableCatalog, type TableFacts } from "./catalog/tables.ts";
 import { RawRow, readRawRows } from "./raw-rows.ts";
+import { statementWatch } from "./reading/watchdog.ts";
 import { isInteger, shortcutOf, textCellOf } from "./text-cells.ts";
 
 export async function capturedTables(config: Config): Promise<CapturedTables> {
-  const session = await new Database(config).connect();
+  const database = new Database(config);
+  const session = await database.connect();
+  // A comparison has no log. Without a free connection for the server's watch, its own watch fails aloud.
+  const prepare = statementWatch({ database, session, logger: { warn() {} } });
+  const parts = { database, session, timers: systemTimers, prepare };
   try {
     await session.query("SET default_transaction_read_only = on");
     const catalog = new TableCatalog({ session, types: new TypeCatalog(session), modes: valueModes(config) });
@@ -33,8 +39,7 @@ export async function capturedTables(config: Config): Promise<CapturedTables> {
         name: tableText(facts),
         topic: names.ofTable(facts),
         origin: { name: names.prefix, db: config["database.dbname"] ?? "", schema: facts.namespace, table: facts.name },
-        open: () =>
-          openTable(session, config, { ...facts, filter: publication?.tables.get(facts.oid)?.filter ?? null }),
+        open: () => openTable(parts, config, { ...facts, filter: publication?.tables.get(facts.oid)?.filter ?? null }),
       })),
       close: () => session.close(),
     };
@@ -44,7 +49,12 @@ export async function capturedTables(config: Config): Promise<CapturedTables> {
   }
 }
 
-async function openTable(session: Session, config: Config, facts: TableFacts): Promise<SourceTable> {
+async function openTable(
+  parts: Yielding & { readonly session: Session },
+  config: Config,
+  facts: TableFacts,
+): Promise<SourceTable> {
+  const { session } = parts;
   const guarded = await guardedTables(session, [facts]);
   if (guarded !== null)
     throw new Error(`Row-level security hides rows of ${tableText(facts)} from ${guarded.user}. Run: ${guarded.sql}`);
@@ -63,10 +73,7 @@ async function openTable(session: Session, config: Config, facts: TableFacts): P
     skipped,
     key: new KeyChoice(config["message.key.columns"]).of(table),
     rowsEstimate: facts.rowCount || null,
-    read: (request) =>
-      yielding({ database: new Database(config), session, timers: systemTimers }, () =>
-        read(session, facts, exact.columns, request),
-      ),
+    read: (request) => yielding(parts, () => read(session, facts, exact.columns, request)),
     isReadAgain: (offset) => isReadAgain(facts, offset),
     async mark() {
       const [row] = await session.query<{ lsn: string }>(

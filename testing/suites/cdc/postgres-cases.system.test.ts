@@ -272,6 +272,17 @@ describe("PostgresCdc on a real database", { timeout: 360_000 }, () => {
     expect(shown((await run(config, [], 12, 100)).records)).toEqual([...snapshot, ...log]);
   });
 
+  test("the changes that follow a repeated snapshot have the columns that were added before it", async () => {
+    await client.query("CREATE TABLE wider (id int PRIMARY KEY); INSERT INTO wider VALUES (1), (2), (3)");
+    const config = configOf("wider", "public.wider");
+    await run(config, [], 2);
+    await client.query("DELETE FROM wider WHERE id = 1; INSERT INTO wider VALUES (4)");
+    await client.query("ALTER TABLE wider ADD n int NOT NULL DEFAULT 7; ALTER TABLE wider ALTER n DROP DEFAULT");
+    const { records } = await run(config, [], 7, 100);
+    expect(shown(records)).toEqual(["r 2", "r 3", "r 4", "d 1", "- 1", "c 4"]);
+    expect(records.at(-1)!.value).toMatchObject({ after: { id: 4, n: 7 } });
+  });
+
   test("an open transaction holds up a new slot: the task says so, and ends when it has to", async () => {
     const other = await connected("postgres", databasePassword);
     await other.query("CREATE TABLE held (id int PRIMARY KEY)");

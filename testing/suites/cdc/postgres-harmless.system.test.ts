@@ -202,6 +202,14 @@ describe("generated columns", () => {
   });
 });
 
+/** The connector runs in this process, which stands still until the statement has ended. */
+function alterWhileFrozen(database: string): void {
+  const login = ["-h", "127.0.0.1", "-p", String(server.port), "-U", "app", database];
+  execFileSync(postgresqlProgram("psql"), ["-Xc", "SET lock_timeout = '60s'; ALTER TABLE u ADD v int", ...login], {
+    env: { ...process.env, PGPASSWORD: password },
+  });
+}
+
 describe("a migration", () => {
   test.each(["ALTER TABLE u ADD v int", "CREATE INDEX CONCURRENTLY ON t (n)"])(
     "passes a first snapshot whose rows nobody takes, and only the unread tables are read again: %s",
@@ -227,18 +235,26 @@ describe("a migration", () => {
       "CREATE TABLE u AS SELECT generate_series(1, 2000) AS id, repeat('x', 1000) AS note; ALTER TABLE u ADD PRIMARY KEY (id)",
       { "max.queue.size": "200", "max.batch.size": "100" },
     );
-    const login = ["-h", "127.0.0.1", "-p", String(server.port), "-U", "app", shop.name];
     shop.copy.onPolled = () => {
       if (shop.copy.of("u").length === 0) return;
       shop.copy.onPolled = () => {};
-      // The connector runs in this process, which stands still until the statement has ended.
-      execFileSync(postgresqlProgram("psql"), ["-Xc", "SET lock_timeout = '60s'; ALTER TABLE u ADD v int", ...login], {
-        env: { ...process.env, PGPASSWORD: password },
-      });
+      alterWhileFrozen(shop.name);
     };
     await shop.copy.start();
     await eventually(() => shop.sql("UPDATE u SET v = 1 WHERE id = 1"));
     await shop.equal("u");
+  });
+
+  test("passes the comparison of a frozen worker", async () => {
+    await using shop = await openShop(
+      "CREATE TABLE u AS SELECT generate_series(1, 1000) AS id, repeat('x', 100000) AS note",
+    );
+    const captured = await capturedTables(shop.config);
+    const table = await captured.tables[0]!.open();
+    const onRow = vi.fn().mockImplementationOnce(() => alterWhileFrozen(shop.name));
+    const read = table.read({ columns: table.columns, onRow, signal: new AbortController().signal });
+    await expect(read).rejects.toBeInstanceOf(RetriableError);
+    await captured.close();
   });
 
   test("passes a comparison that holds the table and waits for its partition", async () => {

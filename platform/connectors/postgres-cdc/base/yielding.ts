@@ -8,6 +8,8 @@ export interface Yielding {
   readonly database: { connect(): Promise<Pick<Session, "query" | "close">> };
   readonly session: Pick<Session, "alone" | "client" | "pid">;
   readonly timers: Pick<Timers, "after">;
+  /** Called just before each statement. */
+  readonly prepare?: () => Promise<void>;
 }
 
 const pauseMsMax = 2000;
@@ -23,6 +25,7 @@ export const waitingSql = `SELECT FROM pg_catalog.pg_locks
  * cannot be watched is ended with its connection.
  */
 export async function yielding<Result>(parts: Yielding, statement: () => Promise<Result>): Promise<Result> {
+  await parts.prepare?.();
   const ended = new AbortController();
   let failure: unknown = null;
   const watched = cancelWhenInTheWay(parts, ended.signal).catch(async (error: unknown) => {

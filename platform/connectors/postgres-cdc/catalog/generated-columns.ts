@@ -1,21 +1,31 @@
-// Makes room in the log's rows for the generated columns that the server does not publish. Their values are then read
-// from the table, by the row's key. Does no I/O.
+// Makes room in the log's rows for columns that they lack, such as generated ones that the server does not publish.
+// Their values are then read from the table, by the row's key. Does no I/O.
 import { unavailable } from "../../cdc/index.ts";
 import type { OldRow, RelationMessage, TextRow } from "../replication/pgoutput.ts";
-import type { TableShape } from "./shapes.ts";
+import type { ColumnShape, TableShape } from "./shapes.ts";
 
 export interface CompletedRelation extends RelationMessage {
   /** The indexes of the columns that the log lacks, in ascending order, and of those by which a row is found. */
   readonly generated?: { readonly places: readonly number[]; readonly identity: readonly number[] };
 }
 
-/** Adds the generated ones of `columns` where a snapshot has them, unless the log lacks the key. */
-export function withGenerated(
+type Shape = Pick<TableShape, "columns" | "key">;
+
+export const withGenerated = (relation: RelationMessage, shape: Shape): CompletedRelation =>
+  withColumns(relation, shape, ({ generated }) => generated !== undefined);
+
+/** Adds the columns that the table has gained since the change. */
+export const withAdded = (relation: RelationMessage, shape: Shape): CompletedRelation =>
+  withColumns(relation, shape, ({ generated }) => generated === undefined);
+
+/** Adds the wanted ones of `columns` where a snapshot has them, unless the log lacks the key. */
+function withColumns(
   relation: RelationMessage,
-  { columns, key }: Pick<TableShape, "columns" | "key">,
+  { columns, key }: Shape,
+  isWanted: (column: ColumnShape) => boolean,
 ): CompletedRelation {
   const logged = new Set(relation.columns.map(({ name }) => name));
-  const lacking = columns.filter(({ generated, name }) => generated !== undefined && !logged.has(name));
+  const lacking = columns.filter((column) => isWanted(column) && !logged.has(column.name));
   if (lacking.length === 0 || key.length === 0 || !key.every((name) => logged.has(name))) return relation;
   const all = [...relation.columns];
   for (const { modifier, name, number, type } of lacking) {

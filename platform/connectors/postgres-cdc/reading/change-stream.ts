@@ -59,8 +59,8 @@ export interface ChangeStreamOptions {
   readonly notices?: Notices;
   /** Reads values that the log leaves out. */
   readonly fetch: (wanted: WantedValues) => Promise<void>;
-  /** Adds the generated columns whose values are to be fetched. */
-  readonly completed?: (relation: MessageOf<"relation">) => CompletedRelation;
+  /** Adds the columns whose values are to be fetched. `isEarlier`: the snapshot has seen the transaction. */
+  readonly completed?: (relation: MessageOf<"relation">, isEarlier: boolean) => CompletedRelation;
   /** Where the last run has stopped; null to begin where the replication slot does. */
   readonly from: StoredPosition | null;
   readonly history?: FollowedHistory;
@@ -258,7 +258,7 @@ export class ChangeStream {
     else await this.#options.onRelation?.(announced, xid, previousOid);
     // If only the key is decided anew, the waiting change has its columns already.
     const isRenewed = this.#relations.get(announced.oid)?.message === announced;
-    const message = isRenewed ? announced : (this.#options.completed?.(announced) ?? announced);
+    const message = isRenewed ? announced : (this.#options.completed?.(announced, isSkipped) ?? announced);
     const table = await catalog.ofRelation(message, xid);
     // The log has no ALTER TABLE. It only announces a table's columns before the next change. A chunk with the former columns must not follow that change.
     if (!hasSameColumns(table, this.#relations.get(message.oid)?.table)) snapshot.onAltered(table.id);

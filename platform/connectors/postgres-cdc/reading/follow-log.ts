@@ -20,7 +20,6 @@ import { lsnText } from "../base/lsn.ts";
 import type { StoredPosition } from "../base/position.ts";
 import { isOn, publicationOf } from "../base/settings.ts";
 import { literal, quoted } from "../base/sql.ts";
-import { yieldingQueries } from "../base/yielding.ts";
 import type { TableFacts } from "../catalog/tables.ts";
 import { ReplicationStream } from "../replication/replication-stream.ts";
 import { ChangeStream } from "./change-stream.ts";
@@ -33,6 +32,7 @@ import { readForSignal } from "./snapshots.ts";
 import type { TableWatch } from "./table-watch.ts";
 import { UnchangedValues } from "./unchanged-values.ts";
 import { UnseenCommits } from "./unseen-commits.ts";
+import { watchedQueries } from "./watchdog.ts";
 
 export interface Following {
   readonly running: Running;
@@ -66,7 +66,7 @@ export async function followLog(following: Following): Promise<void> {
   const marks = new LogMarks((timeMs) => {
     if (!snapshot.isRunning) running.onComplete(timeMs);
   });
-  const session = yieldingQueries({ ...running, timers: systemTimers });
+  const session = watchedQueries({ ...running, timers: systemTimers });
   const unchanged: UnchangedValues = new UnchangedValues({ ...running, session }, () => stream.upcoming());
   const changes = new ChangeStream({
     ...running,
@@ -80,7 +80,7 @@ export async function followLog(following: Following): Promise<void> {
     },
     onRelation: (relation, xid, previousOid) => watch.onRelation(relation, xid, previousOid),
     onEarlierRelation: (relation) => watch.onEarlierRelation(relation),
-    completed: (relation) => watch.completed(relation),
+    completed: (relation, isEarlier) => (isEarlier ? watch.completedEarlier(relation) : watch.completed(relation)),
     onPartition: (tableOid, partitionOid, xid) => watch.onPartition(tableOid, partitionOid, xid),
     onTruncate: (table, xid) => watch.onTruncate(table, xid),
     fetch: (wanted) => unchanged.fetch(wanted),
@@ -152,7 +152,7 @@ function incrementalSnapshot(
     notices,
     fail,
     source: postgresChunks({
-      session: yieldingQueries({ ...running, timers: systemTimers }),
+      session: watchedQueries({ ...running, timers: systemTimers }),
       commits,
       areMarksDeleted: areMarksDeleted(config),
       formats: records.formats,

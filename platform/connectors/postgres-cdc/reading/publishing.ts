@@ -3,7 +3,6 @@ import { systemTimers } from "@blumfeld/host/process";
 import type { TableId } from "../../cdc/index.ts";
 import { isFiltered, isOn, publicationOf } from "../base/settings.ts";
 import { quoted, tableSql } from "../base/sql.ts";
-import { yieldingQueries } from "../base/yielding.ts";
 import { chooseTables } from "../catalog/partitions.ts";
 import type { Publication } from "../catalog/publication.ts";
 import { readRefusals } from "../catalog/refusals.ts";
@@ -23,6 +22,7 @@ import {
 import { lockWaitMsMax } from "./locks.ts";
 import { chosenTables, type Running, withSignalTable } from "./running.ts";
 import { identitySql, mayBeShared, publicationSql } from "./slot.ts";
+import { watchedQueries } from "./watchdog.ts";
 
 /** Writers do not queue behind ALTER PUBLICATION, unlike behind ALTER TABLE. */
 const publishLockMsMax = 500;
@@ -63,7 +63,7 @@ export async function preparePublication(
   const isShared = await mayBeShared(session, config["slot.name"] ?? "debezium");
   const statements = publicationSql(found, config, await withSignalTable(running, tables), isShared);
   if (found === null && maySendGenerated(running)) statements.push(sendGeneratedSql(publicationOf(config)));
-  const queries = yieldingQueries({ ...running, timers: systemTimers });
+  const queries = watchedQueries({ ...running, timers: systemTimers });
   for (const statement of identitySql(config, tables)) {
     logger.info({ statement }, "the connector prepares the database");
     await queries.query(statement);

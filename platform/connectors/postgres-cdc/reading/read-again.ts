@@ -73,8 +73,12 @@ export async function readAgain(parts: ResyncParts, id: TableId, reading: TableR
     // Queries of the catalog lock tables too. PostgreSQL would not see a deadlock that runs through both sessions.
     await outside.query(`SET lock_timeout = ${lockWaitMsMax}`);
     const isBlocking = await blockingCheck(session, outside);
+    const readAndRelease = async (): Promise<void> => {
+      await read(parts, id, reading, { session, outside, catalog: catalog.on(outside) });
+      await session.close();
+    };
     await watchingLocks({ ...reading.lockHolder, timers: systemTimers, logger, isBlocking }, () =>
-      read(parts, id, reading, { session, outside, catalog: catalog.on(outside) }),
+      withWatchdog({ database, logger, session }, readAndRelease, "session"),
     );
   } finally {
     reading.signal.removeEventListener("abort", close);
@@ -103,24 +107,22 @@ async function read(parts: ResyncParts, id: TableId, reading: TableReading, sess
     const xid = group.at(-1)!.sourceOffset.txId;
     return typeof xid !== "number" || visible!.sees(xid);
   });
-  await withWatchdog({ ...running, session }, async () => {
-    await waitForLogEnd(parts, outside, reading);
-    // Everything that was sent lies before this place, and each transaction that is still to come has it behind itself.
-    const lsn = end - 1n;
-    const at = source.at({ table: id, timeUs, snapshot: "incremental", txId, lsn, sequence: [lsn, lsn] });
-    const table = facts === null ? withoutColumns(id) : await catalog.describe(facts);
-    await reading.begin(records.ofReading(table, null, at), facts?.rowCount || null);
-    await readTables({
-      session,
-      catalog,
-      config,
-      formats: records.formats,
-      tables: facts === null ? [] : [facts],
-      signal: reading.signal,
-      onTable: async () => {},
-      onMissing: (name, columns) => notices.lose(lacksColumns(name, columns)),
-      onRow: ({ bytes, row, table: own }) => reading.add(records.ofReading(own, row, at), bytes * 2 + 1000),
-    });
+  await waitForLogEnd(parts, outside, reading);
+  // Everything that was sent lies before this place, and each transaction that is still to come has it behind itself.
+  const lsn = end - 1n;
+  const at = source.at({ table: id, timeUs, snapshot: "incremental", txId, lsn, sequence: [lsn, lsn] });
+  const table = facts === null ? withoutColumns(id) : await catalog.describe(facts);
+  await reading.begin(records.ofReading(table, null, at), facts?.rowCount || null);
+  await readTables({
+    session,
+    catalog,
+    config,
+    formats: records.formats,
+    tables: facts === null ? [] : [facts],
+    signal: reading.signal,
+    onTable: async () => {},
+    onMissing: (name, columns) => notices.lose(lacksColumns(name, columns)),
+    onRow: ({ bytes, row, table: own }) => reading.add(records.ofReading(own, row, at), bytes * 2 + 1000),
   });
 }
 
@@ -208,7 +210,11 @@ async function takeSnapshot(parts: ResyncParts, id: TableId, { catalog, outside,
     const shape = await shapeOf(parts, id);
     await session.query(readOnly);
     const moment = await momentOf(session);
-    if (shape === null) return { ...moment, facts: null };
+    if (shape === null) {
+      // The snapshot would replace a new table's first changes, although none of its rows would be read.
+      if ((await shapeOf(parts, id)) === null) return { ...moment, facts: null };
+      throw new TableAltered(`${tableText(id)} was created while it was to be read again`);
+    }
     const lookUp = async (): Promise<TableFacts> => {
       const facts = await catalog.one(shape.oid);
       if (facts !== null && tableText(facts) === tableText(id)) return facts;

@@ -238,13 +238,13 @@ async function readAll(
       onMissing,
       onRow,
     };
-    const rows = await watchingLocks(holder, async () => {
+    const read = async (): Promise<number> => {
       if (locksAtOnce(running)) await holdTables(running, outside, tables);
-      const read = () => readTables(reading);
-      const count = await (holder.keepsLocks === true ? read() : withWatchdog(running, read));
+      const count = await readTables(reading);
       if (!signal.aborted) await session.query("COMMIT");
       return count;
-    });
+    };
+    const rows = await watchingLocks(holder, () => (holder.keepsLocks === true ? read() : withWatchdog(running, read)));
     logger.info({ tables: tables.length, rows }, "the snapshot has ended");
   } finally {
     await outside.close();

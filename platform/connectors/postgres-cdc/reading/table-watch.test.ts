@@ -53,6 +53,20 @@ test.each([
   },
 );
 
+test.each([
+  ["manual", widened(t), "id* v", "id v w"],
+  ["manual", widened(t), "id* former", "id former"],
+  ["manual", widened(t, { generated: "s" }), "id* v", "id v"],
+  ["manual", widened(table(11, "t")), "id* v", "id v"],
+  ["manual", t, "id* v", "id v"],
+  ["auto", widened(t), "id* v", "id v"],
+])("changes from before the snapshot get its columns, and no later ones: %#", async (mode, read, columns, expected) => {
+  const database = await watched([read], { "blumfeld.resync.mode": mode });
+  await database.migrate(widened(t));
+  const completed = database.watch.completedEarlier(logged(t, columns));
+  expect(completed.columns.map(({ name }) => name).join(" ")).toBe(expected);
+});
+
 describe("a check", () => {
   test("remembers the chosen tables without the outbox, and reports nothing at first", async () => {
     const database = new WatchedDatabase([], { "table.exclude.list": "s.u", "blumfeld.outbox.table": " s.out " });

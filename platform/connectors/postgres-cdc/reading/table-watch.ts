@@ -19,7 +19,7 @@ import {
   tableText,
 } from "../../cdc/index.ts";
 import { isFiltered, isOn, publicationOf } from "../base/settings.ts";
-import { type CompletedRelation, withGenerated } from "../catalog/generated-columns.ts";
+import { type CompletedRelation, withAdded, withGenerated } from "../catalog/generated-columns.ts";
 import { chooseTables } from "../catalog/partitions.ts";
 import { type Publication, readPublication } from "../catalog/publication.ts";
 import { readRefusals } from "../catalog/refusals.ts";
@@ -51,6 +51,8 @@ export class TableWatch {
   /** The OIDs of the tables that this run has taken for new ones, whose rows are all in the log. */
   readonly #createdOids = new Set<number>();
   #lastView: CatalogView | null = null;
+  /** The tables as this run's snapshot has read them, or as the run before has left them. */
+  #firstKnown: KnownTables<TableShape> | null = null;
   /** Each check builds on the result of the one before. */
   readonly #checks = new OneAtATime();
   readonly #publishings = new OneAtATime();
@@ -115,6 +117,19 @@ export class TableWatch {
     if (current !== undefined && hasColumnsOf(current, relation)) return;
     const text = `${tableText(id)} was altered before its snapshot, and the log has changes with its former columns.`;
     await resyncs.report({ losses: [staleRows(id, "earlier columns", text, "doubtful")] });
+  }
+
+  /**
+   * Call this after `onEarlierRelation`. In the manual mode no resync follows, so the changes get the columns that were
+   * added before the snapshot. Otherwise they would erase the snapshot's values, and look as if a column was dropped.
+   */
+  completedEarlier(relation: RelationMessage): CompletedRelation {
+    if (this.#running.resyncs.isAutomatic) return this.completed(relation);
+    const shape = this.#firstKnown?.tables.get(tableText(relation))?.shape;
+    const table = this.#view.byOid.get(relation.oid);
+    if (table === undefined || shape?.oid !== table.oid) return relation;
+    const hasLostNone = relation.columns.every(({ name }) => table.columns.some((column) => column.name === name));
+    return hasLostNone ? withAdded(relation, { columns: shape.columns, key: table.key }) : relation;
   }
 
   /** Call this after `onRelation`. In the automatic mode, adds the generated columns that the log lacks. */
@@ -230,6 +245,7 @@ export class TableWatch {
     for (const oid of createdOids) this.#createdOids.add(oid);
     await resyncs.report({ known, losses: [...ofSettings, ...losses], joined });
     this.#lastView = view;
+    this.#firstKnown = isSnapshot ? known : (this.#firstKnown ?? before ?? known);
   }
 
   /**
