@@ -65,3 +65,13 @@ test.each([
   expect(await acceptsGuard({ query, version: 150_000, pid: "7" }).catch(String)).toBe(expected);
   expect(query.mock.calls.flat()).toEqual(["BEGIN", expect.any(String), "ROLLBACK"]);
 });
+
+test("no suggested statement publishes a table that would then refuse writes", () => {
+  const tables = ["v", "a", "b"].map((name, oid) => ({ ...table(name), oid }));
+  const refusing = [{ ...table("v"), root: 0, reason: "virtual" } as const];
+  expect(readyFindings("own", tables, true, refusing)[1]).toMatchObject({
+    sql: ['ALTER PUBLICATION "own" ADD TABLE ONLY "s"."a", ONLY "s"."b";'],
+    nextStep: expect.stringContaining("s.v has a virtual"),
+  });
+  expect(readyFindings("own", tables.slice(0, 1), true, refusing)[1]!.sql).toEqual([]);
+});

@@ -53,17 +53,36 @@ export function migrationFindings(mode: GuardMode, version: number, tables: read
   return [lacking("warning", "migrations", text, { nextStep })];
 }
 
+/**
+ * The list for a suggested publication, without the tables that would then refuse writes. Without ONLY, a table would
+ * bring along those that inherit from it.
+ */
+export function publishableSql(tables: readonly TableFacts[], refusing: readonly Refusal[]): string {
+  const roots = new Set(refusing.map(({ root }) => root));
+  return tables
+    .filter(({ oid }) => !roots.has(oid))
+    .map((table) => `ONLY ${tableSql(table)}`)
+    .join(", ");
+}
+
 /** For a publication that an administrator has made. `isNamed`: whether the user has asked for the tables it lacks. */
-export function readyFindings(name: string, unpublished: readonly TableFacts[], isNamed: boolean): DatabaseFinding[] {
+export function readyFindings(
+  name: string,
+  unpublished: readonly TableFacts[],
+  isNamed: boolean,
+  refusing: readonly Refusal[] = [],
+): DatabaseFinding[] {
   const ready = {
     ...fine("publication", `${name} is used as it is`),
     sourceOptions: { "publication.autocreate.mode": "disabled" },
   };
   if (unpublished.length === 0) return [ready];
   const text = `${name} lacks ${namesOf(unpublished)}, which cannot be copied`;
+  const list = publishableSql(unpublished, refusing);
+  const obstacles = refusing.map((each) => `${refusalText(each)} Until then, publishing it makes its updates fail. `);
   const finding = lacking(isNamed ? "problem" : "warning", "publication", text, {
-    sql: [`ALTER PUBLICATION ${quoted(name)} ADD TABLE ${unpublished.map(tableSql).join(", ")};`],
-    nextStep: "If you need them, let the publication's owner add them, and run this again",
+    sql: list === "" ? [] : [`ALTER PUBLICATION ${quoted(name)} ADD TABLE ${list};`],
+    nextStep: `${obstacles.join("")}If you need them, let the publication's owner add them, and run this again`,
   });
   const patterns = unpublished.map((table) => tableText(table).replaceAll(/\W/gu, "\\$&"));
   // The group's name tells the next run of `blum lake add` that this list is not the user's.

@@ -5,7 +5,7 @@ import { TableChoice, type TableId } from "../cdc/index.ts";
 import { placeholderOf } from "../cdc/types/stand-ins.ts";
 import { Database, type Session } from "./base/database.ts";
 import { publicationOf, valueModes } from "./base/settings.ts";
-import { literal, quoted, tableSql } from "./base/sql.ts";
+import { literal, quoted } from "./base/sql.ts";
 import { TypeCatalog } from "./base/type-catalog.ts";
 import { chooseTables } from "./catalog/partitions.ts";
 import { type Publication, readPublication } from "./catalog/publication.ts";
@@ -13,7 +13,7 @@ import { type Refusal, readRefusals } from "./catalog/refusals.ts";
 import { guardedTables } from "./catalog/row-security.ts";
 import { namesOf, TableCatalog, type TableFacts } from "./catalog/tables.ts";
 import { acceptsGuard, type Provider, type Standing, settingAdvice, standingOf } from "./check-providers.ts";
-import { migrationFindings, readyFindings, refusalFindings } from "./check-writes.ts";
+import { migrationFindings, publishableSql, readyFindings, refusalFindings } from "./check-writes.ts";
 import { guardModeOf } from "./guard/withdrawal.ts";
 
 const keptBytesNoticed = 1024 ** 3;
@@ -53,8 +53,8 @@ export const checkPostgres: DatabaseCheck = async (url, { publishes = false, sou
       .filter(({ reason }) => !isOwn || reason !== "stored");
     const common = [
       ...(await checkServer(session, standing.provider)),
-      ...(await checkUser(session, standing, tables, publishes)),
-      ...(isOwn ? await checkOwner(session, tables, source) : []),
+      ...(await checkUser(session, standing, tables, refusing, publishes)),
+      ...(isOwn ? await checkOwner(session, tables, refusing, source) : []),
       ...(await checkRowSecurity(session, tables)),
       ...(isOwn ? [] : await checkPublications(session, tables, ready?.name)),
       ...checkTables(tables, refusing, ready !== null),
@@ -64,9 +64,10 @@ export const checkPostgres: DatabaseCheck = async (url, { publishes = false, sou
     const isRefused = wanted === "trigger" && !(standing.mayCreateTriggers && (await acceptsGuard(session)));
     const mode = isRefused ? "poll" : wanted;
     const unpublished = chosen.filter((table) => !isSent(table));
+    const unpublishable = unpublished.flatMap(({ oid }) => refusals.get(oid) ?? []);
     return [
       ...common,
-      ...(isOwn ? [] : readyFindings(name, unpublished, included !== undefined)),
+      ...(isOwn ? [] : readyFindings(name, unpublished, included !== undefined, unpublishable)),
       ...migrationFindings(mode, session.version, tables),
       ...checkKeyless(tables),
       listing(chosen.filter(isSent)),
@@ -135,6 +136,7 @@ async function checkUser(
   session: Session,
   { mayReplicate, provider }: Standing,
   tables: readonly TableFacts[],
+  refusing: readonly Refusal[],
   publishes: boolean,
 ): Promise<DatabaseFinding[]> {
   const [user] = await session.query(
@@ -172,7 +174,7 @@ async function checkUser(
         }),
   );
   if (user?.super !== "true" && !publishes) {
-    const list = tables.map((table) => `${quoted(table.namespace)}.${quoted(table.name)}`).join(", ");
+    const list = publishableSql(tables, refusing);
     const existing = await session.query<{ name: string }>("SELECT pubname AS name FROM pg_catalog.pg_publication");
     if (existing.length === 0)
       findings.push(
@@ -181,7 +183,7 @@ async function checkUser(
           "publication",
           "there is no publication, and only a superuser may create one of all tables",
           {
-            sql: tables.length === 0 ? [] : [`CREATE PUBLICATION dbz_publication FOR TABLE ${list};`],
+            sql: list === "" ? [] : [`CREATE PUBLICATION dbz_publication FOR TABLE ${list};`],
             nextStep:
               "Run this as the tables' owner, or set publication.autocreate.mode=filtered if the connector's user owns them",
           },
@@ -192,12 +194,15 @@ async function checkUser(
 }
 
 /** Whether the user may create a publication, and add these tables to it. */
-async function checkOwner(session: Session, tables: readonly TableFacts[], source: Config): Promise<DatabaseFinding[]> {
+async function checkOwner(
+  session: Session,
+  tables: readonly TableFacts[],
+  refusing: readonly Refusal[],
+  source: Config,
+): Promise<DatabaseFinding[]> {
   const publication = publicationOf(source);
-  const list = tables
-    .filter(({ parent }) => !tables.some(({ oid }) => oid === parent))
-    .map(tableSql)
-    .join(", ");
+  const roots = tables.filter(({ parent }) => !tables.some(({ oid }) => oid === parent));
+  const list = publishableSql(roots, refusing);
   const options = `publish_via_partition_root = true${session.version >= 180_000 ? ", publish_generated_columns = stored" : ""}`;
   const creation = [`CREATE PUBLICATION ${quoted(publication)}${list && ` FOR TABLE ${list}`} WITH (${options});`];
   if (isLeftAlone(source))
@@ -211,17 +216,16 @@ async function checkOwner(session: Session, tables: readonly TableFacts[], sourc
     [`{${tables.map(({ oid }) => oid).join(",")}}`],
   );
   const { creates, database, name } = user!;
-  const findings: DatabaseFinding[] = [];
-  if (creates !== "true") {
+  if (foreign.length === 0) {
+    if (creates === "true") return [];
     const sql = [`GRANT CREATE ON DATABASE ${quoted(database)} TO ${quoted(name)};`];
-    findings.push(lacking("problem", "publication", `${name} may not create a publication`, { sql }));
+    return [lacking("problem", "publication", `${name} may not create a publication`, { sql })];
   }
-  if (foreign.length === 0) return findings;
   const oids = new Set(foreign.map(({ oid }) => Number(oid)));
   const owners = [...new Set(foreign.map(({ owner }) => owner))].join(", ");
   const text = `only their owner may publish ${namesOf(tables.filter(({ oid }) => oids.has(oid)))}`;
   const nextStep = `Connect as the owner (${owners}) or a member of that role, or leave the tables out with --tables. Or let the owner create the publication; the user then only has to read`;
-  return [...findings, lacking("problem", "publication", text, { nextStep, sql: creation })];
+  return [lacking("problem", "publication", text, { nextStep, sql: creation })];
 }
 
 function checkKeyless(tables: readonly TableFacts[]): DatabaseFinding[] {

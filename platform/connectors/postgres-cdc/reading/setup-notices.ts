@@ -84,9 +84,15 @@ function unpublishedNotice(
     (each) => !isSent(each) && !isAwaited(each),
   );
   if (missing.length === 0) return null;
-  const refusal = refusals.get(missing[0]!.oid);
-  const caution = refusal === undefined ? "" : ` Before you add it: ${refusalText(refusal)}`;
-  const text = `The publication ${name} lacks ${namesOf(missing)}, so the connector gets no changes of them. Run ALTER PUBLICATION ${quoted(name)} ADD TABLE ${tableSql(missing[0]!)}; or name only the other tables in table.include.list.${caution}`;
+  const [refusal] = missing.flatMap(({ oid }) => refusals.get(oid) ?? []);
+  const caution =
+    refusal === undefined
+      ? ""
+      : ` Publishing ${tableText(refusal)} now would make its updates fail. ${refusalText(refusal)}`;
+  const harmless = missing.filter(({ oid }) => !refusals.has(oid)).map(tableSql);
+  const advice =
+    harmless.length === 0 ? "You can" : `Run ALTER PUBLICATION ${quoted(name)} ADD TABLE ${harmless.join(", ")}; or`;
+  const text = `The publication ${name} lacks ${namesOf(missing)}, so the connector gets no changes of them. ${advice} name only the other tables in table.include.list.${caution}`;
   return { text, tables: missing.map(tableText) };
 }
 
