@@ -18,3 +18,8 @@ test("a worker without the route gives no figure", async () => {
   expect(await keptLogOf({ call: () => Promise.reject(new ConnectCallError("no", 404)) }, "shop")).toBeNull();
   await expect(keptLogOf({ call: () => Promise.reject(new Error("bug")) }, "shop")).rejects.toThrow("bug");
 });
+
+test("the connector's own bound is named", () => {
+  const { text } = keptLogFinding("shop", { slot: "one", bytes: 1, bytesMax: null, connectorBytesMax: 500 }, true);
+  expect(text).toMatch(/drops the slot above 500.*, and max_slot_wal_keep_size is not set/);
+});

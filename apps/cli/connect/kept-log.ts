@@ -24,9 +24,12 @@ export async function keptLogOf(worker: Pick<ConnectClient, "call">, source: str
   }
 }
 
-export function keptLogText(source: string, { bytes, bytesMax, slot }: KeptLog): string {
+export function keptLogText(source: string, { bytes, bytesMax, connectorBytesMax, slot }: KeptLog): string {
   const bound = bytesMax === null ? "not set" : bytesText(bytesMax);
-  return `${source}: the database keeps ${bytesText(bytes)} of its log for the slot ${slot}; max_slot_wal_keep_size is ${bound}`;
+  const own = connectorBytesMax
+    ? `the running connector drops the slot above ${bytesText(connectorBytesMax)}, and `
+    : "";
+  return `${source}: the database keeps ${bytesText(bytes)} of its log for the slot ${slot}; ${own}max_slot_wal_keep_size is ${bound}`;
 }
 
 /** Warns of much log, of log near its bound, and of a slot that nobody reads and nothing bounds. */

@@ -1,5 +1,6 @@
 // The lines below the table of `blum lake status`.
 import { groupBy } from "@blumfeld/core/base";
+import { repairText, type SourceReadings } from "./source-readings.ts";
 import { type SourceState, stalledOf, stalledText } from "./source-state.ts";
 
 interface Noted {
@@ -12,10 +13,15 @@ interface Noted {
   readonly notices: readonly { readonly kind: string; readonly text: string; readonly repair?: string }[];
 }
 
-function notesOf({ deadLetters, notices, problem, refused, sources = [] }: Noted): string[] {
+function notesOf(
+  { deadLetters, notices, problem, refused, sources = [] }: Noted,
+  readings: readonly SourceReadings[],
+): string[] {
   const isNoticed = notices.some(({ text }) => text === problem);
   return [
-    ...notices.map(({ kind, repair, text }) => `${kind}: ${text}${repair ? `\n  repair: ${repair}` : ""}`),
+    ...notices.map(
+      ({ kind, repair, text }) => `${kind}: ${text}${repair ? `\n  repair: ${repairText(repair, readings)}` : ""}`,
+    ),
     ...stalledOf(sources).map(stalledText),
     ...(problem && !isNoticed ? [problem] : []),
     ...(refused ? [`the topic ${deadLetters} has the refused records, with the reasons in their headers`] : []),
@@ -23,8 +29,8 @@ function notesOf({ deadLetters, notices, problem, refused, sources = [] }: Noted
 }
 
 /** What several tables of a sink share stands once, under the sink's name. */
-export function statusNotes(rows: readonly Noted[]): string[] {
-  const noted = rows.flatMap((row) => notesOf(row).map((note) => ({ ...row, note })));
+export function statusNotes(rows: readonly Noted[], readings: readonly SourceReadings[] = []): string[] {
+  const noted = rows.flatMap((row) => notesOf(row, readings).map((note) => ({ ...row, note })));
   const groups = groupBy(noted, ({ connector, note }) => `${connector}\n${note}`);
   return [...groups.values()].flatMap((sharing) => {
     const { connector, note, table } = sharing[0]!;

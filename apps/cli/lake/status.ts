@@ -19,6 +19,7 @@ import { surveyPipelines } from "../freshness/survey-pipelines.ts";
 import { catalogOf, type LakeFlags } from "./lake-flags.ts";
 import { recoveryProblem } from "./recovery-problem.ts";
 import { sourceNoticesOf, sourcesOf } from "./source-of.ts";
+import { isFirstCopy, readingsOf, type SourceReadings } from "./source-readings.ts";
 import { type SourceState, sourceStateOf, stalledOf, stalledText } from "./source-state.ts";
 import { refusedCell, statusNotes } from "./status-notes.ts";
 import { tableFreshness } from "./table-freshness.ts";
@@ -77,6 +78,10 @@ export async function showStatus(io: CliIo, flags: LakeFlags): Promise<void> {
   const catalog = await catalogOf(io, flags);
   const [sinks, existing] = await Promise.all([sinksOf(io, flags), catalog.tables()]);
   const tables = [...new Set([...existing, ...sinks.flatMap((sink) => sink.tables)])].sort();
+  const sources = [...new Set(sinks.flatMap((sink) => sink.sources))];
+  const readings: SourceReadings[] = [];
+  for (const { connector, state } of sources)
+    if (state === "RUNNING") readings.push(await readingsOf(await clientOf(io, flags), connector));
   const pipelines = sinks.length === 0 ? null : await surveyPipelines(io, flags, "connect");
   const surveyedMs = Date.now();
   const describe = async (admin: Admin, table: string) => {
@@ -116,21 +121,23 @@ export async function showStatus(io: CliIo, flags: LakeFlags): Promise<void> {
         ...(sink?.sourceNotices.filter(({ copy }) => (copy ?? table) === table).map(({ notice }) => notice) ?? []),
       ],
     };
-    return { ...row, freshness: pipelines && tableFreshness(pipelines, row, surveyedMs) };
+    const freshness = pipelines && tableFreshness(pipelines, row, surveyedMs);
+    const own = readings.filter((each) => row.sources.some((source) => source.connector === each.connector));
+    return { ...row, freshness, isFirstCopy: state === "RUNNING" && isFirstCopy(own, freshness) };
   };
   const rows: Awaited<ReturnType<typeof describe>>[] = [];
   await withAdmin(io, flags, async (admin) => {
     for (const table of tables) rows.push(await describe(admin, table));
   });
-  const stateCell = ({ notices, sources, state }: (typeof rows)[number]): string => {
+  const stateCell = ({ isFirstCopy, notices, sources, state }: (typeof rows)[number]): string => {
     const stalled = stalledOf(sources).map((source) => `, source ${source.state}`);
-    return `${state ?? "-"}${stalled.join("")}${notices.length > 0 ? ", with notices" : ""}`;
+    const copying = isFirstCopy ? ", first copy in progress" : "";
+    return `${state ?? "-"}${copying}${stalled.join("")}${notices.length > 0 ? ", with notices" : ""}`;
   };
-  const sources = [...new Set(sinks.flatMap((sink) => sink.sources))];
   // A source that fails before its first record has no table that could show it.
   const unshown = stalledOf(sources).filter((source) => !rows.some((row) => row.sources.includes(source)));
   const keptLogs = sources.flatMap(({ connector, keptLog }) => (keptLog ? keptLogText(connector, keptLog) : []));
-  const notes = [...statusNotes(rows), ...unshown.map(stalledText), ...keptLogs];
+  const notes = [...statusNotes(rows, readings), ...unshown.map(stalledText), ...keptLogs];
   const notesText = notes.map((note) => `${plainText(note)}\n`).join("");
   const hasStateFault = ({ notices, sources, state }: (typeof rows)[number]): boolean =>
     notices.length > 0 || stalledOf(sources).length > 0 || state === "FAILED";

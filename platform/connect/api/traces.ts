@@ -8,6 +8,8 @@ export interface KeptLog {
   readonly bytes: number;
   /** The database's own bound. Null if it has none. */
   readonly bytesMax: number | null;
+  /** The bound that the connector enforces while it follows the log. Missing if it has none. */
+  readonly connectorBytesMax?: number;
 }
 
 export interface SourceTraces {

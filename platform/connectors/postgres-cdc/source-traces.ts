@@ -22,7 +22,9 @@ async function keptLogOf(config: Config): Promise<KeptLog | null> {
     const [bound] = await session.query(
       "SELECT setting FROM pg_catalog.pg_settings WHERE name = 'max_slot_wal_keep_size' AND setting <> '-1'",
     );
-    return facts && { slot, bytes: facts.keptBytes, bytesMax: bound ? Number(bound.setting) * mebibyte : null };
+    const connectorBytesMax = Number(config["blumfeld.slot.kept.bytes.max"]);
+    const own = connectorBytesMax > 0 && { connectorBytesMax };
+    return facts && { slot, bytes: facts.keptBytes, bytesMax: bound ? Number(bound.setting) * mebibyte : null, ...own };
   } finally {
     await session.close();
   }
