@@ -26,7 +26,9 @@ import {
 } from "./database-connectors.ts";
 import { refuseClashes, refuseCompacted, refuseTaken } from "./database-obstacles.ts";
 import { withFormerOfDatabase } from "./former-options.ts";
+import { refuseFormerRows } from "./former-rows.ts";
 import { catalogOf, catalogUrl } from "./lake-flags.ts";
+import { refuseUnlessPrimary } from "./primary-only.ts";
 
 export interface AddDatabaseFlags extends AddFlags {
   readonly database?: string;
@@ -90,6 +92,7 @@ async function addDatabase(io: CliIo, address: string, flags: AddDatabaseFlags):
     sinkOptions: (connector) => sinkOptions(connector, flags),
     sourceOptions: parsePairs("--set-source", flags.setSource ?? []),
   };
+  if (flags.dryRun !== true) await withAdmin(io, flags, refuseUnlessPrimary);
   const findings = await checked(io, check, plan);
   const connectors = databaseConnectors({
     ...plan,
@@ -116,8 +119,10 @@ async function addDatabase(io: CliIo, address: string, flags: AddDatabaseFlags):
   await create(io, flags, name, connectors, ways);
   const [source, ...sinks] = connectors.map((each) => each.name);
   const slot = url.protocol.startsWith("postgres") ? slotOf(name) : null;
+  const isReadyMade = connectors[0]!.config["publication.autocreate.mode"] === "disabled";
+  const newOnes = isReadyMade ? "new ones once the publication has them" : "also new ones";
   const lines = [
-    `the namespace ${name} gets the tables of ${plainText(database)}, also new ones, every ${flags.interval} s, from the connectors ${[source, ...sinks].join(", ")}`,
+    `the namespace ${name} gets the tables of ${plainText(database)}, ${newOnes}, every ${flags.interval} s, from the connectors ${[source, ...sinks].join(", ")}`,
     ...(sinks.length > 1 ? ["a table without a key becomes TABLE_changes, with a row for each change"] : []),
     ...(slot === null ? [] : [`the database keeps its log for the slot ${slot}; blum lake remove ${name} drops it`]),
     "next: blum lake status, and blum lake attach duckdb",
@@ -178,6 +183,7 @@ async function create(
   );
   await refuseTaken(catalog, ways, others);
   await withAdmin(io, flags, (admin) => refuseCompacted(admin, ways));
+  if (!Object.hasOwn(existing, source.name)) await refuseFormerRows(catalog, worker, { name, source, ways });
   // A deleted sink leaves its offsets, at which new tables would begin.
   const groups = connectors
     .slice(1)

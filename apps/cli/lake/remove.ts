@@ -12,6 +12,7 @@ import { type CliIo, report } from "@blumfeld/terminal/io";
 import { plainText } from "@blumfeld/terminal/plain-text";
 import { clientOf } from "../connect/worker-flags.ts";
 import { catalogOf, type LakeFlags } from "./lake-flags.ts";
+import { refuseUnlessPrimary } from "./primary-only.ts";
 import { type DatabaseFlags, databaseRemoval } from "./removal-database.ts";
 import {
   databaseSetup,
@@ -38,9 +39,11 @@ const pollMs = 250;
 const pollsMax = 240;
 
 export async function removeFromLake(io: CliIo, name: string, flags: RemoveFlags): Promise<void> {
-  const catalog = await catalogOf(io, flags);
-  const worker = await clientOf(io, flags);
   await withAdmin(io, flags, async (admin) => {
+    const isRemoved = isConfirmed(flags);
+    if (isRemoved) await refuseUnlessPrimary(admin);
+    const catalog = await catalogOf(io, flags);
+    const worker = await clientOf(io, flags);
     const services = { admin, catalog, worker };
     const inventory = await inventoryOf(services);
     const setup = flags.database === undefined ? setupNamed(name, inventory) : databaseSetup(name);
@@ -49,21 +52,35 @@ export async function removeFromLake(io: CliIo, name: string, flags: RemoveFlags
     const database = await databaseRemoval(io, flags, worker, setup, inventory);
     const options = { keepsTables: flags.keepTables === true, tableTopics: database.tableTopics };
     let plan = removalPlan(setup, inventory, options);
-    const isRemoved = isConfirmed(flags);
+    const traces = database.traces.map(({ what }) => `in the database: ${what}`);
     if (isRemoved) {
-      for (const connector of plan.connectors) await stop(worker, connector);
-      await database.remove();
-      const groups = await deleteGroups(admin, setup);
-      // The connectors may have made further topics and tables until they stopped.
-      plan = removalPlan(setup, await inventoryOf(services), options);
-      if (setup.source !== null) await deleteOffsets(worker, setup.source, plan, database.sourceConfig);
-      await carryOut(services, setup, plan);
-      plan = { ...plan, kept: [...plan.kept, ...groups] };
+      const done: string[] = [];
+      try {
+        for (const connector of plan.connectors) {
+          await stop(worker, connector);
+          done.push(`stopped the connector ${connector}`);
+        }
+        await database.remove().catch((error: unknown) => {
+          done.push(...traces.map((trace) => `may have removed ${trace}`));
+          throw error;
+        });
+        done.push(...traces.map((trace) => `removed ${trace}`));
+        const groups = await deleteGroups(admin, setup, done);
+        // The connectors may have made further topics and tables until they stopped.
+        plan = removalPlan(setup, await inventoryOf(services), options);
+        if (setup.source !== null) await deleteOffsets(worker, setup.source, plan, database.sourceConfig, done);
+        await carryOut(services, setup, plan, done);
+        plan = { ...plan, kept: [...plan.kept, ...groups] };
+      } catch (error) {
+        const lines = [...done, "The removal is incomplete. Run this again to finish it."];
+        io.error(lines.map((line) => `${plainText(line)}\n`).join(""));
+        throw error;
+      }
     }
     const kept = [...database.kept, ...plan.kept];
     const removed = [
       ...plan.connectors.map((connector) => `the connector ${connector}, with its offsets`),
-      ...database.traces.map(({ what }) => `in the database: ${what}`),
+      ...traces,
       ...plan.tables.map((table) => `the table ${table}, with its files`),
       ...plan.topics.map((topic) => `the topic ${topic}`),
     ];
@@ -114,11 +131,12 @@ async function stop(worker: ConnectClient, connector: string): Promise<void> {
 }
 
 /** A group can be deleted only when all tasks of its sink have left it. Returns those that the user may not delete. */
-async function deleteGroups(admin: Admin, { sinks }: Setup): Promise<Kept[]> {
+async function deleteGroups(admin: Admin, { sinks }: Setup, done: string[]): Promise<Kept[]> {
   const kept: Kept[] = [];
   for (const sink of sinks)
     await untilStopped(sink, async () => {
       const { error } = (await admin.deleteGroups([`connect-${sink}`]))[0]!;
+      if (error === null) done.push(`removed the offsets of ${sink}`);
       if (error === null || error.code.includes("NOT_FOUND")) return true;
       if (error.code === "NON_EMPTY_GROUP") return false;
       if (!error.code.includes("AUTHORIZATION")) throw error;
@@ -132,16 +150,27 @@ async function deleteGroups(admin: Admin, { sinks }: Setup): Promise<Kept[]> {
  * With its former offsets, a new source of this name would not begin with a snapshot. A worker deletes only the offsets
  * of a connector that exists, so one that was deleted is created for a moment, stopped, if its `config` is known.
  */
-async function deleteOffsets(worker: ConnectClient, name: string, plan: RemovalPlan, config: object | null) {
+async function deleteOffsets(
+  worker: ConnectClient,
+  name: string,
+  plan: RemovalPlan,
+  config: object | null,
+  done: string[],
+) {
   const isGone = !plan.connectors.includes(name);
   if (isGone && config === null) return;
   if (isGone) await worker.call("POST", "/connectors", { name, config, initial_state: "STOPPED" });
   await worker.call("DELETE", `${pathOf(name)}/offsets`);
+  done.push(`removed the offsets of ${name}`);
   if (isGone) await worker.call("DELETE", pathOf(name));
 }
 
-async function carryOut({ admin, catalog, worker }: Services, { prefix }: Setup, plan: RemovalPlan) {
-  for (const table of plan.tables) await catalog.drop(table);
+/** Adds a line to `done` for each step, so that a failure can say how far the removal got. */
+async function carryOut({ admin, catalog, worker }: Services, { prefix }: Setup, plan: RemovalPlan, done: string[]) {
+  for (const table of plan.tables) {
+    await catalog.drop(table);
+    done.push(`removed the table ${table}, with its files`);
+  }
   for (const namespace of new Set(plan.tables.map((table) => table.slice(0, table.lastIndexOf("."))))) {
     // A namespace that the user has named with --table may be older than the table.
     if (prefix === null && namespace !== "lake") continue;
@@ -150,6 +179,10 @@ async function carryOut({ admin, catalog, worker }: Services, { prefix }: Setup,
     if (contents.length === 0) await catalog.dropNamespace(levels);
   }
   const deleted = plan.topics.length === 0 ? [] : await admin.deleteTopics(plan.topics);
+  for (const { error, name } of deleted) if (error === null) done.push(`removed the topic ${name}`);
   for (const { error } of deleted) if (error !== null && !error.code.includes("UNKNOWN_TOPIC")) throw error;
-  for (const connector of plan.connectors) await worker.call("DELETE", pathOf(connector));
+  for (const connector of plan.connectors) {
+    await worker.call("DELETE", pathOf(connector));
+    done.push(`removed the connector ${connector}`);
+  }
 }

@@ -29,6 +29,8 @@ export interface RestParts extends Pick<ServiceContext, "rights" | "owners" | "a
   readonly connectorRights: ConnectorRights;
   /** Whether requests need a login (`authentication.method`). */
   readonly asksForLogin: boolean;
+  /** A rehearsal has the connectors of its original, with their logins, and must change nothing outside itself. */
+  readonly isRehearsal: boolean;
   readonly worker: Worker;
   readonly plugins: PluginLibrary;
   /** Applies the transforms of a configuration to a few records, and returns the results. Writes nothing. */

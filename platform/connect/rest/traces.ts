@@ -2,6 +2,7 @@
 // while the connector is stopped or has failed, which is when a slot keeps most log. Java's workers do not have them.
 import { HttpError } from "@blumfeld/service";
 import { existing } from "../herder/changes.ts";
+import { rehearsalReason } from "../runtime/rehearsal-runtime.ts";
 import { checkExists } from "./reading.ts";
 import { type Declare, onLeader, type RestParts } from "./route.ts";
 
@@ -13,6 +14,7 @@ export function declareTraces(declare: Declare, parts: RestParts): void {
       onLeader(parts, request, async () => {
         const name = request.params.connector!;
         checkExists(worker, name);
+        if (method === "DELETE" && parts.isRehearsal) throw new HttpError(409, rehearsalReason);
         const entry = existing(worker.config, name);
         if (method === "DELETE" && entry.target !== "STOPPED")
           throw new HttpError(

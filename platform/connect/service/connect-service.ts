@@ -168,6 +168,7 @@ async function start(context: Context, parts: ConnectServiceParts): Promise<Star
       owners,
       rights,
       asksForLogin: settings.get("authentication.method") !== "NONE",
+      isRehearsal,
       async dryRun(config, owner) {
         if (isRehearsal) throw new HttpError(409, rehearsalReason);
         return await parts.dryRun(config, owner, { workerConfig, connectorRights });

@@ -223,8 +223,11 @@ test("a database that was away is cleaned up later", async () => {
     code: 1,
     error: expect.stringContaining("--skip-database"),
   });
-  expect((await blum("lake", "remove", "shop", "--yes", "--skip-database")).out).toContain("--database URL");
+  const removal = await blum("lake", "remove", "shop", "--yes", "--skip-database", "--keep-tables");
+  expect(removal.out).toContain("--database URL");
   await database.start();
+  expect((await blum("lake", "add", "--database", url, "--name", "shop")).error).toContain("from an earlier copy");
+  expect(await connect.connectors()).toEqual([]);
   expect(await blum("lake", "remove", "shop", "--yes", "--database", url)).toMatchObject({ code: 0, error: "" });
   expect([await leftovers(), await connect.connectors()]).toEqual([0, []]);
 });
