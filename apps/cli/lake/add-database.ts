@@ -1,6 +1,6 @@
 // `blum lake add --database`: checks a database, and creates the connectors that keep all its tables in the lake.
 import { type ConnectClient, pathOf } from "@blumfeld/connect/client";
-import type { DatabaseCheck, DatabaseFinding } from "@blumfeld/connectors/cdc";
+import type { DatabaseCheck, DatabaseFinding, TableId } from "@blumfeld/connectors/cdc";
 import { sleep } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
 import { clientOptionsOf, withAdmin } from "@blumfeld/terminal/connection/connection";
@@ -20,7 +20,7 @@ import {
   databaseOf,
   type PlannedConnector,
   slotOf,
-  type TableWay,
+  sourceNameOf,
   waysOf,
   withoutSecrets,
 } from "./database-connectors.ts";
@@ -94,16 +94,14 @@ async function addDatabase(io: CliIo, address: string, flags: AddDatabaseFlags):
   };
   if (flags.dryRun !== true) await withAdmin(io, flags, refuseUnlessPrimary);
   const findings = await checked(io, check, plan);
-  const connectors = databaseConnectors({
+  const checkedPlan: DatabasePlan = {
     ...plan,
     keyless: findings.flatMap(({ keyless = [] }) => keyless),
     sourceOptions: Object.assign({}, ...findings.map(({ sourceOptions }) => sourceOptions), plan.sourceOptions),
-  });
-  const ways = waysOf(
-    name,
-    findings.flatMap(({ chosen = [] }) => chosen),
-    connectors,
-  );
+  };
+  const connectors = databaseConnectors(checkedPlan);
+  const tables = findings.flatMap(({ chosen = [] }) => chosen);
+  const ways = waysOf(name, tables, connectors);
   if (flags.tables !== undefined && ways.length === 0)
     throw new CliFailure(
       plainText(`--tables ${flags.tables} matches no table of ${database}, so nothing was created`),
@@ -116,7 +114,7 @@ async function addDatabase(io: CliIo, address: string, flags: AddDatabaseFlags):
     const shown = connectors.map((each) => ({ ...each, config: withoutSecrets(each.config) }));
     return io.out(`${JSON.stringify(shown, null, 2)}\n`);
   }
-  await create(io, flags, name, connectors, ways);
+  await create(io, flags, checkedPlan, tables);
   const [source, ...sinks] = connectors.map((each) => each.name);
   const slot = url.protocol.startsWith("postgres") ? slotOf(name) : null;
   const isReadyMade = connectors[0]!.config["publication.autocreate.mode"] === "disabled";
@@ -158,25 +156,24 @@ async function checked(io: CliIo, check: DatabaseCheck, plan: DatabasePlan) {
   );
 }
 
-async function create(
-  io: CliIo,
-  flags: AddDatabaseFlags,
-  name: string,
-  connectors: readonly PlannedConnector[],
-  ways: readonly TableWay[],
-) {
+async function create(io: CliIo, flags: AddDatabaseFlags, plan: DatabasePlan, tables: readonly TableId[]) {
+  const { name } = plan;
   const catalog = await catalogOf(io, flags);
   const worker = await clientOf(io, flags);
-  const source = connectors[0]!;
   const existing = (await worker.call("GET", "/connectors?expand=info")) as Record<
     string,
     { info: { config: PlannedConnector["config"] } }
   >;
+  const connectors = databaseConnectors({ ...plan, formerSource: existing[sourceNameOf(name)]?.info.config });
+  const source = connectors[0]!;
   for (const [other, { info }] of Object.entries(existing)) {
     const isSame = other === source.name && placeSettings.every((each) => info.config[each] === source.config[each]);
     if (!isSame && (other === source.name || info.config["topic.prefix"] === name))
       throw usage(`the connector ${other} uses the name ${name} already`, "choose another with --name");
   }
+  // An existing source may name its topics in another way than a new one.
+  const ways = waysOf(name, tables, connectors);
+  refuseClashes(ways, flags.tables !== undefined);
   const changes = changesSinkOf(name);
   const others = Object.keys(existing).filter(
     (other) => other !== changes && !connectors.some((each) => each.name === other),

@@ -1,6 +1,7 @@
 // Tests which topics the sinks of a whole database read, which tables they write, and that no password is shown.
 import { expect, test } from "vitest";
-import { databaseConnectors, withoutSecrets } from "./database-connectors.ts";
+import { databaseConnectors, waysOf, withoutSecrets } from "./database-connectors.ts";
+import { sourceNoticesOf } from "./source-of.ts";
 
 const connectorsOf = (url: string, keyless: readonly string[] = []) =>
   databaseConnectors({
@@ -41,3 +42,20 @@ test.each(["postgres", "mysql", "mariadb", "mongodb"])(
     expect(JSON.stringify(withoutSecrets(config))).not.toContain("tulip");
   },
 );
+
+test.each([
+  ["public", "order_items", "shop.order_items"],
+  ["public", "Order Items", "shop.order_items"],
+  ["public", "a".repeat(120), `shop.${"a".repeat(120)}`],
+  ["public", "Order Items.é", "shop.order_items__u00e9"],
+  ["a.b", "c", "shop_a_b.c"],
+  ["public", "я", "shop._u044f_changes"],
+])("in the schema %s, %s becomes %s, and its notices follow it", (namespace, name, copy) => {
+  const connectors = connectorsOf("postgres://127.0.0.1/shop", ["я"]);
+  expect(waysOf("shop", [{ namespace, name }], connectors)).toMatchObject([{ copy }]);
+  const configs = Object.fromEntries(connectors.map((each) => [each.name, each.config]));
+  const notice = { table: `${namespace}.${name}` };
+  const found = connectors.slice(1).flatMap(({ config }) => sourceNoticesOf(config, configs, () => [notice]));
+  expect(found).toContainEqual({ notice, copy });
+  expect(found).toHaveLength(namespace.split(".").length);
+});

@@ -1,9 +1,9 @@
 // The connectors with which `blum lake add --database` keeps a whole database in the lake: one source, one sink for all
 // tables with a key, and one for those without. Does no I/O.
 import { changeBytesMax } from "@blumfeld/connect/client";
-import type { TableId } from "@blumfeld/connectors/cdc";
+import { escapesTopics, type TableId } from "@blumfeld/connectors/cdc";
 import { converterOptions } from "./record-format.ts";
-import { inTopic, matchesTopic, routedTable, tableField } from "./topic-routes.ts";
+import { matchesTopic, routedTable, tableField, topicOf } from "./topic-routes.ts";
 
 type Config = Readonly<Record<string, string>>;
 
@@ -18,6 +18,8 @@ export interface DatabasePlan {
   /** Returns the options that every sink of `blum lake add` has. */
   readonly sinkOptions: (connector: string) => Config;
   readonly sourceOptions: Config;
+  /** The settings of the source, if it exists already. Its tables keep their topics. */
+  readonly formerSource?: Config | undefined;
 }
 
 export interface PlannedConnector {
@@ -39,8 +41,7 @@ export const slotOf = (name: string): string => `blum_lake_${name}`;
 /** The name of the sink for the tables without a key. */
 export const changesSinkOf = (name: string): string => `lake-${name}-changes`;
 
-const sourceNameOf = (name: string): string => `lake-${name}-source`;
-const topicOf = (prefix: string, { name, namespace }: TableId): string => inTopic(`${prefix}.${namespace}.${name}`);
+export const sourceNameOf = (name: string): string => `lake-${name}-source`;
 
 /** The way of a database's table into the lake. */
 export interface TableWay {
@@ -54,10 +55,10 @@ export interface TableWay {
 export function waysOf(
   name: string,
   tables: readonly TableId[],
-  [, ...sinks]: readonly PlannedConnector[],
+  [source, ...sinks]: readonly PlannedConnector[],
 ): TableWay[] {
   return tables.map((id) => {
-    const topic = topicOf(name, id);
+    const topic = topicOf(name, source?.config ?? {}, id);
     const sink = sinks.find(({ config }) => matchesTopic(config, topic));
     return { table: `${id.namespace}.${id.name}`, topic, copy: sink ? routedTable(sink.config, topic) : null };
   });
@@ -65,10 +66,11 @@ export function waysOf(
 
 /** The source comes first. */
 export function databaseConnectors(plan: DatabasePlan): PlannedConnector[] {
-  const { keyless, name, sourceOptions } = plan;
+  const { formerSource, keyless, name, sourceOptions } = plan;
   const source = {
     ...databaseOptions(plan),
     "topic.prefix": name,
+    ...((formerSource === undefined || escapesTopics(formerSource)) && { "blumfeld.topic.escape.enabled": "true" }),
     "blumfeld.resync.mode": "auto",
     "tombstones.on.delete": "false",
     // A compacted topic refuses truncate records, and the brokers' default may be compaction.
@@ -83,7 +85,7 @@ export function databaseConnectors(plan: DatabasePlan): PlannedConnector[] {
     ...records,
     ...sourceOptions,
   };
-  const unkeyed = keyless.map((id) => literalPattern(topicOf(name, id))).join("|");
+  const unkeyed = keyless.map((id) => literalPattern(topicOf(name, source, id))).join("|");
   const keyed = `${unkeyed === "" ? "" : `(?!(?:${unkeyed})$)`}${name}\\.[^.]+\\..+`;
   return [
     { name: sourceNameOf(name), config: source },

@@ -5,7 +5,10 @@ import { databaseConnectors, waysOf } from "./database-connectors.ts";
 import { refuseClashes } from "./database-obstacles.ts";
 
 /** `names`: such as `public/orders`. A table called `log` has no key. */
-function refusalOf(names: readonly string[]): { readonly message: string; readonly nextStep: string } | null {
+function refusalOf(
+  names: readonly string[],
+  formerSource?: Record<string, string>,
+): { readonly message: string; readonly nextStep: string } | null {
   const tables = names.map((each) => ({ namespace: each.split("/")[0]!, name: each.split("/")[1]! }));
   const connectors = databaseConnectors({
     url: new URL("postgres://127.0.0.1/shop"),
@@ -15,6 +18,7 @@ function refusalOf(names: readonly string[]): { readonly message: string; readon
     bootstrap: "127.0.0.1:9092",
     sinkOptions: () => ({}),
     sourceOptions: {},
+    formerSource,
   });
   try {
     refuseClashes(waysOf("shop", tables, connectors), false);
@@ -33,7 +37,7 @@ test.each([
   ["a_b/c", "a/b_c", "which Kafka cannot tell apart"],
 ])("%s and %s are refused, and the advised pattern leaves out only the second", (one, other, complaint) => {
   const names = [one, other, "public/items"];
-  const { message, nextStep } = refusalOf(names)!;
+  const { message, nextStep } = refusalOf(names, {})!;
   expect(message).toContain(complaint);
   const advised = NamePatterns.of(/--tables '(.*)'$/.exec(nextStep)![1]);
   expect(names.filter((name) => advised.matches(name.replace("/", ".")))).toEqual([one, "public/items"]);
@@ -41,4 +45,15 @@ test.each([
 
 test("the same name in two schemas is no clash", () => {
   expect(refusalOf(["public/orders", "hr/orders", "public/log", "hr/log"])).toBeNull();
+});
+
+test.each([
+  ["public/заказы", "public/товары"],
+  ["склад/a", "кадры/a"],
+  ["hr/pay", "public/hr.pay"],
+  [`public/${"я".repeat(63)}а`, `public/${"я".repeat(63)}б`],
+])("%s and %s clash only for a source that does not escape names", (...names) => {
+  expect(refusalOf(names)).toBeNull();
+  expect(refusalOf(names, { "blumfeld.topic.escape.enabled": "true" })).toBeNull();
+  expect(refusalOf(names, {})?.message).toContain("would both become");
 });

@@ -6,8 +6,9 @@ import { CliFailure } from "@blumfeld/terminal/failure";
 import type { CliIo } from "@blumfeld/terminal/io";
 import { plainText } from "@blumfeld/terminal/plain-text";
 import { databaseAt } from "../cdc/database-url.ts";
-import { databaseConnectors, slotOf, waysOf } from "./database-connectors.ts";
+import { databaseConnectors, slotOf } from "./database-connectors.ts";
 import type { Inventory, Kept, Setup } from "./removal-plan.ts";
+import { topicOf } from "./topic-routes.ts";
 
 type Config = Readonly<Record<string, string | undefined>>;
 
@@ -82,12 +83,13 @@ async function directRemoval(io: CliIo, flags: DatabaseFlags, name: string, name
   const { check, url } = await databaseAt(io, flags.database!);
   const findings = await check(url, { publishes: true }).catch(refuse);
   const chosen = findings.flatMap((finding) => finding.chosen ?? []);
-  const tableTopics = waysOf(name, chosen, []).map(({ topic }) => topic);
   const isPostgres = url.protocol.startsWith("postgres");
   const sourceOptions = isPostgres ? names : {};
   const bootstrap = [(await clientOptionsOf(io, flags)).bootstrapServers].flat().join(",");
   const plan = { url, name, tables: undefined, keyless: [], bootstrap, sinkOptions: () => ({}), sourceOptions };
   const { config } = databaseConnectors(plan)[0]!;
+  // The source may be gone, so nothing says whether it escaped the names of its topics.
+  const tableTopics = [...new Set(chosen.flatMap((id) => [topicOf(name, config, id), topicOf(name, {}, id)]))];
   if (!isPostgres) return { ...nothing, tableTopics, sourceConfig: config };
   const { postgresTraces, removePostgresTraces } = await import("@blumfeld/connectors/postgres-cdc");
   const traces = await postgresTraces(config).catch(refuse);

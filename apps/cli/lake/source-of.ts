@@ -1,5 +1,5 @@
 // Finds the connector that writes a topic of change records, and what the lake's user has to know about it.
-import { inTopic, matchesTopic, routedTable } from "./topic-routes.ts";
+import { inTopic, matchesTopic, possibleTopicsOf, routedTable } from "./topic-routes.ts";
 
 type Config = Readonly<Record<string, string | undefined>>;
 
@@ -54,15 +54,17 @@ export function sourceNoticesOf<Notice extends AboutTables>(
     return noticesOf(connector).flatMap((notice): SourceNotice<Notice>[] => {
       if (tablesOf(notice).length === 0) return [{ notice, copy: null }];
       return tablesOf(notice)
-        .map((table) => inTopic(`${prefix}.${table}`))
+        .flatMap((table) => possibleTopicsOf(configs[connector]!, table))
         .filter((topic) => matchesTopic(sink, topic))
         .map((topic) => ({ notice, copy: routedTable(sink, topic) }));
     });
   const topics = (sink.topics ?? "").split(",").map((topic) => topic.trim());
   return topics.flatMap((topic) => {
     const source = sourceOf(topic, configs);
-    const notices = source === null ? [] : noticesOf(source.connector);
-    const isOwn = (table: string): boolean => topic.endsWith(`.${inTopic(table)}`);
+    if (source === null) return [];
+    const notices = noticesOf(source.connector);
+    const isOwn = (table: string): boolean =>
+      topic.endsWith(`.${inTopic(table)}`) || possibleTopicsOf(configs[source.connector]!, table).includes(topic);
     const own = notices.filter((notice) => tablesOf(notice).length === 0 || tablesOf(notice).some(isOwn));
     return own.map((notice) => ({ notice, copy: null }));
   });

@@ -1,4 +1,5 @@
 // Follows a database's table to its topic, and a topic through a sink's settings to its table in the lake. Does no I/O.
+import { type TableId, TopicNames } from "@blumfeld/connectors/cdc";
 import { javaRegExp, javaReplacement } from "@blumfeld/core/java";
 
 type Config = Readonly<Record<string, string | undefined>>;
@@ -10,6 +11,24 @@ export const tableField = "__table";
 
 /** The names of a prefix, a namespace and a table with dots between them, as a topic's name has them. */
 export const inTopic = (names: string): string => names.replaceAll(/[^\w.-]/g, "_").slice(0, topicLengthMax);
+
+/** The topic to which a source with this prefix and these settings sends a table's changes. */
+export function topicOf(prefix: string, source: Config, id: TableId): string {
+  const setting = "blumfeld.topic.escape.enabled";
+  return new TopicNames({ "topic.prefix": prefix, [setting]: source[setting] ?? "false" }).ofTable(id);
+}
+
+/** The topics that a table such as `public.orders` may have. Of several dots, each may be the end of the schema. */
+export function possibleTopicsOf(source: Config, table: string): string[] {
+  const prefix = source["topic.prefix"]?.trim() ?? "";
+  const dots = [...table.matchAll(/\./g)];
+  // The names of MongoDB's databases have no dots.
+  const endsAtFirst = table.startsWith("public.") || /mongo/i.test(source["connector.class"] ?? "");
+  const topics = (endsAtFirst ? dots.slice(0, 1) : dots).map(({ index }) =>
+    topicOf(prefix, source, { namespace: table.slice(0, index), name: table.slice(index + 1) }),
+  );
+  return [...new Set(topics)];
+}
 
 export function matchesTopic(sink: Config, topic: string): boolean {
   const pattern = sink["topics.regex"];

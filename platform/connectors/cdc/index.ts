@@ -23,6 +23,7 @@ export * from "./settings/common.ts";
 export { capturePlaces } from "./settings/places.ts";
 export * from "./settings/resync-mode.ts";
 export * from "./settings/rules.ts";
+export { escapesTopics } from "./settings/topic-escape.ts";
 export * from "./settings/unused-settings.ts";
 export * from "./signals/channels.ts";
 export * from "./signals/incremental-snapshot.ts";

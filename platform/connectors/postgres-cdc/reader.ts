@@ -246,7 +246,7 @@ export class PostgresReader implements ChangeReader {
     const onLoss = (table: TableId, column: string, text: string): void => {
       const name = `${tableText(table)}.${column}`;
       if (choice.has(table) && rules.includes(table, column))
-        run.notices.set(`values of ${name}`, `The column ${name} ${text}`, [tableText(table)]);
+        run.notices.setUntilRead(tableText(table), `values of ${column}`, `The column ${name} ${text}`);
     };
     const running: Running = {
       ...run,

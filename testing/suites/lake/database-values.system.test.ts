@@ -151,3 +151,26 @@ test("MongoDB's values arrive", async () => {
   );
   await expectEqual("mongo.odd");
 });
+
+test("odd names get tables of their own, and notices end when their advice is followed", async () => {
+  await using database = await startPostgresql(["wal_level=logical", "fsync=off"]);
+  const url = `postgres://postgres:${secret}@127.0.0.1:${database.port}/postgres`;
+  const client = new pg.Client(url);
+  await client.connect();
+  await using _ = { [Symbol.asyncDispose]: () => client.end() };
+  await client.query("CREATE TABLE grid (id int PRIMARY KEY, m int[]); INSERT INTO grid VALUES (1, '{{1},{2}}')");
+  await add("named", url);
+  await untilSelected("SELECT id FROM blum.named.grid", "1");
+  for (const [id, name] of ["я", "ю", "Items.é", "a b", "a+b"].entries())
+    await client.query(`CREATE TABLE "${name}" (id int PRIMARY KEY); INSERT INTO "${name}" VALUES (${id})`);
+  const notices = () => outputOf("notice", "list");
+  await expect.poll(notices, patience).toContain("share the topic named.public.a_b");
+  await expect.poll(notices, patience).toContain("several dimensions");
+
+  await client.query(`ALTER TABLE "a+b" RENAME TO goods; UPDATE grid SET m = '{1,2}'`);
+  expect(await blum("resync", "lake-named-source", "public.grid")).toMatchObject({ code: 0 });
+  for (const [id, copy] of ["_u044f", "_u044e", "items__u00e9", "a_b", "goods"].entries())
+    await untilSelected(`SELECT id FROM blum.named.${copy}`, String(id));
+  await expect.poll(notices, patience).not.toContain("lake-named");
+  await expectEqual("named._u044f", "named.items__u00e9", "named.a_b", "named.grid");
+});

@@ -1,7 +1,9 @@
 // The names of topics and schemas, from the names of tables.
+import { createHash } from "node:crypto";
 import type { Config } from "@blumfeld/connect";
 import type { NameAdjustment } from "@blumfeld/connect/data";
 import { namingStrategies } from "../settings/rules.ts";
+import { escapesTopics } from "../settings/topic-escape.ts";
 import type { TableId } from "../table.ts";
 
 export { adjustedName, type NameAdjustment } from "@blumfeld/connect/data";
@@ -23,6 +25,23 @@ function escaped(character: string): string {
   return `_u${hex.length <= 2 ? "00" : ""}${hex}`;
 }
 
+/** Two such names and a prefix of 50 characters fit into a topic's name. */
+const escapedLengthMax = 96;
+const hashLength = 12;
+
+/** The name of a table or schema as one part of a topic's name. It has no dot, at which a sink would split it. */
+function escapedPart(name: string): string {
+  const undotted = name.replaceAll(".", "_");
+  const part = undotted.replaceAll(
+    /[\u0080-\uffff]/g,
+    (unit) => `_u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`,
+  );
+  if (part === undotted || part.length <= escapedLengthMax) return part;
+  // Names that differ only near their ends must stay distinct.
+  const hash = createHash("sha256").update(name).digest("hex").slice(0, hashLength);
+  return `${part.slice(0, escapedLengthMax - hashLength - 1)}_${hash}`;
+}
+
 export class TopicNames {
   readonly prefix: string;
   /** The value of `topic.naming.strategy` that keeps the parts of the names, and gives each table its own topic. */
@@ -30,6 +49,7 @@ export class TopicNames {
   readonly #delimiter: string;
   readonly #config: Config;
   readonly #isUnicode: boolean;
+  readonly #escapesParts: boolean;
   readonly #hasNamespace: boolean;
 
   /** `connector`: as in the field `source.connector`. */
@@ -44,12 +64,14 @@ export class TopicNames {
     const withNamespace = `io.debezium.schema.${connector === "postgresql" ? "Schema" : "Default"}`;
     this.#hasNamespace = !strategy.includes("Unicode") || strategy.startsWith(withNamespace);
     this.#isUnicode = strategy.includes("Unicode");
+    this.#escapesParts = !this.#isUnicode && escapesTopics(config);
     this.unicodeStrategy = `${withNamespace}UnicodeTopicNamingStrategy`;
   }
 
   /** The topic for the changes of a table, such as `shop.public.orders`. */
   ofTable({ name, namespace }: TableId): string {
-    const text = [this.prefix, ...(this.#hasNamespace ? [namespace] : []), name].join(this.#delimiter);
+    const parts = this.#hasNamespace ? [namespace, name] : [name];
+    const text = [this.prefix, ...(this.#escapesParts ? parts.map(escapedPart) : parts)].join(this.#delimiter);
     const topic = this.#isUnicode ? text.replaceAll(/[^a-zA-Z0-9.-]/g, escaped) : text.replaceAll(strangeInTopics, "_");
     return topic.slice(0, topicLengthMax);
   }

@@ -138,10 +138,10 @@ export class TableFormats {
         return part.convert(value);
       } catch (error) {
         if (this.#convertingMode === "warn")
-          this.#notices.set(
-            `conversion ${name}`,
+          this.#notices.setUntilRead(
+            tableText(table.id),
+            `conversion of ${column.name}`,
             `A value of ${name} was sent as null (event.converting.failure.handling.mode=warn): ${(error as Error).message}.`,
-            [tableText(table.id)],
           );
         return null;
       }

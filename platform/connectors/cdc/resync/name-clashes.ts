@@ -1,6 +1,7 @@
 // Finds the tables whose rows get mixed because of their names. Does no I/O.
 import { groupBy } from "@blumfeld/core/base";
 import { type TableId, tableText } from "../table.ts";
+import { capturedIn, type KnownTables } from "./capture-state.ts";
 import { type Loss, staleRows } from "./losses.ts";
 
 export interface Naming {
@@ -46,4 +47,22 @@ export function nameClashes(
   return clashes
     .filter((group) => group.length > 1)
     .flatMap((group) => group.map((id, index) => lossOf(id, group.toSpliced(index, 1))));
+}
+
+/**
+ * The table whose reading repairs the topic of `id`. That is `id` itself, unless it is no longer captured and has left
+ * its topic to exactly one other table: a truncate record removes the rows of both, so the other's have to follow it.
+ */
+export function heirOf(id: TableId, known: KnownTables | null, { topicOf }: Naming): TableId {
+  if (known?.tables.get(tableText(id))?.shape) return id;
+  const topic = topicOf(id);
+  const heirs = capturedIn(known).filter((other) => topicOf(other) === topic);
+  return heirs.length === 1 ? heirs[0]! : id;
+}
+
+/** The names of the tables that are no longer captured, and whose rows a truncate record of `id` removes. */
+export function formerTablesOf(id: TableId, known: KnownTables | null, { topicOf }: Naming): string[] {
+  return [...(known?.tables ?? [])]
+    .filter(([, other]) => other.shape === null && topicOf(other.id) === topicOf(id))
+    .map(([name]) => name);
 }

@@ -6,7 +6,7 @@ import { resyncRowCountOf } from "../../base/resync-end.ts";
 import { type ReaderRun, startChangeTask } from "../task/change-task.ts";
 import { RecordQueue } from "../task/record-queue.ts";
 import type { KnownTable } from "./capture-state.ts";
-import { columnDropped, tableReplaced } from "./losses.ts";
+import { columnDropped, tableGone, tableReplaced } from "./losses.ts";
 import { TableReading } from "./table-reading.ts";
 
 const orders = { namespace: "public", name: "orders" };
@@ -292,6 +292,35 @@ test("a table that has shared its topic is repaired once the other has left", as
   await shop.untilDone();
   expect(shown(shop.records)).toEqual(["orders t", "orders r 1", "orders r 2"]);
   expect(shop.board.list().map(({ table }) => table)).not.toContain("public.orders");
+});
+
+test.each([
+  ["auto", null],
+  ["manual", "public.orders"],
+  ["manual", "public.orders "],
+])("all notices of a shared topic end after a rename, in the mode %s with a resync of %j", async (mode, table) => {
+  await using shop = await start({ config: { "blumfeld.resync.mode": mode } });
+  await shop.run.resyncs.report({ known: withTable("orders ", 1) });
+  const losses = [tableGone({ ...orders, name: "orders " }, "was renamed")];
+  await shop.run.resyncs.report({ known: withTable("orders ", null), losses });
+  if (table !== null) await shop.request(table);
+  await shop.untilDone();
+  await shop.until(() => true);
+  expect(shown(shop.records)).toEqual(["orders t", "orders r 1", "orders r 2"]);
+  expect(shop.board.list()).toEqual([]);
+  expect([...shop.run.resyncs.known()!.tables.keys()]).toEqual(["public.orders", "public.others"]);
+});
+
+test("a notice about values ends with a reading of its table, unless that finds them again", async () => {
+  await using shop = await start({
+    meanwhile: async ({ notices }) => notices.setUntilRead("public.orders", "b", "found again"),
+  });
+  shop.run.notices.setUntilRead("public.orders", "a", "corrected");
+  shop.run.notices.setUntilRead("public.orders", "b", "found again");
+  shop.run.notices.setUntilRead("public.others", "a", "not read");
+  await shop.request("orders");
+  await shop.untilDone();
+  expect(shop.run.notices.text).toBe("not read\nfound again");
 });
 
 test("the log waits when too many changes wait, but not while the reading waits for the log", async () => {

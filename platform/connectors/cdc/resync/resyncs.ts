@@ -36,7 +36,7 @@ import type { Notices } from "../task/notices.ts";
 import type { RecordQueue } from "../task/record-queue.ts";
 import { CaptureState, capturedIn, type KnownTables, type PlannedReading } from "./capture-state.ts";
 import { keptByTruncate, type Loss, rowsRepeated, staleRows } from "./losses.ts";
-import { type Naming, nameClashes } from "./name-clashes.ts";
+import { formerTablesOf, heirOf, type Naming, nameClashes } from "./name-clashes.ts";
 import { type Obstacle, obstacleOf } from "./obstacles.ts";
 import { StateMarks } from "./state-marks.ts";
 import { lacksValues, TableReading } from "./table-reading.ts";
@@ -79,6 +79,8 @@ interface Active {
   readonly planned: PlannedReading;
   readonly topic: string;
   readonly reading: TableReading;
+  /** The tables that are no longer captured, and whose rows the reading removes from its topic. */
+  readonly formerTables: readonly string[];
 }
 
 /** How long `request` waits for Kafka to store a requested reading. */
@@ -182,11 +184,12 @@ export class Resyncs implements TableResyncs {
       for (const name of new Set([...readings.keys(), ...repairable])) {
         const table = current?.tables.get(name);
         if (table === undefined) continue;
-        const canTruncate = (await this.#obstacleOf(table.id, current)) === null;
+        const id = heirOf(table.id, current, this.#records);
+        const canTruncate = (await this.#obstacleOf(id, current)) === null;
         // Without a truncate record, the present rows of a captured table repair at least a part of the loss.
         const needsRows = table.shape !== null && !readings.has(name);
         if (canTruncate || needsRows)
-          readings.set(name, plannedReading(table.id, { cause: "loss", isRowsOnly: !canTruncate }));
+          readings.set(tableText(id), plannedReading(id, { cause: "loss", isRowsOnly: !canTruncate }));
       }
     }
 
@@ -210,8 +213,9 @@ export class Resyncs implements TableResyncs {
         "The connector does not follow the database's log yet. Try again when its snapshot has ended, or see the status of its task.";
       return { reason: "not now", message };
     }
-    const id = this.#tableNamed(table);
-    if ("reason" in id) return id;
+    const named = this.#tableNamed(table);
+    if ("reason" in named) return named;
+    const id = isRowsOnly ? named : heirOf(named, this.#state.known, this.#records);
     const obstacle = isRowsOnly ? null : await this.#obstacleOf(id);
     if (obstacle !== null) {
       const message = `Rows that are gone cannot be removed from the copies of ${tableText(id)}, because ${obstacle.reason}. Either ${obstacle.remedy}, or send only the present rows with --rows-only.`;
@@ -384,6 +388,7 @@ export class Resyncs implements TableResyncs {
     const { notices, queue } = this.#options;
     const table = tableText(planned.table);
     const { isRowsOnly } = planned;
+    const formerTables: string[] = [];
     this.#state.attemptCount++;
     const reading = new TableReading({
       queue,
@@ -406,15 +411,18 @@ export class Resyncs implements TableResyncs {
       onHold: () => {
         // The coming snapshot repairs the table's earlier losses, so their notices give way to one about this reading.
         // A clash of topic names is not repaired by it, and is reported again.
-        notices.repair(table, "rows");
-        if (!isRowsOnly) notices.repair(table, "truncate");
+        if (!isRowsOnly) formerTables.push(...formerTablesOf(planned.table, this.#state.known, this.#records));
+        for (const repaired of [table, ...formerTables]) {
+          notices.repair(repaired, "rows");
+          if (!isRowsOnly) notices.repair(repaired, "truncate");
+        }
         for (const clash of this.#clashesOf([planned.table])) notices.lose(clash);
         notices.lose(
           readingLoss(planned, `${table} is being read again. Its copies are incomplete until that has ended.`),
         );
       },
     });
-    this.#active = { planned, reading, topic: this.#records.topicOf(planned.table) };
+    this.#active = { planned, reading, formerTables, topic: this.#records.topicOf(planned.table) };
     this.#updateDetour();
     this.#read(this.#active, attached.source).catch((error: unknown) => {
       if (!reading.signal.aborted) attached.source.fail(error);
@@ -425,7 +433,7 @@ export class Resyncs implements TableResyncs {
    * Runs a reading to its end, records the result, and starts the next one. After a retriable error it rejects instead,
    * and the reading stays planned.
    */
-  async #read({ planned, reading }: Active, source: TableSource): Promise<void> {
+  async #read({ formerTables, planned, reading }: Active, source: TableSource): Promise<void> {
     const { logger, notices } = this.#options;
     const table = tableText(planned.table);
     await this.#save();
@@ -446,7 +454,7 @@ export class Resyncs implements TableResyncs {
     const ended = { ...this.#progressOf(planned), state: error === null ? "done" : "failed", error } as const;
     if (error !== null) notices.lose(readingLoss(planned, error));
     this.#state.end(ended);
-    this.#forgetIfGone(ended);
+    for (const name of [table, ...formerTables]) this.#forgetIfGone({ ...ended, table: name });
     this.#active = null;
     // The reading is shown as ended, and its notice is withdrawn, only when Kafka has stored the new state.
     this.#unstoredEnds.add(ended.id);

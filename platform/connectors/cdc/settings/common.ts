@@ -18,6 +18,7 @@ import {
 import { timePrecisionModes } from "../types/time-types.ts";
 import { otherCommonOptions } from "./other-options.ts";
 import { resyncSettings } from "./resync-mode.ts";
+import { topicEscapeSettings } from "./topic-escape.ts";
 
 type Display = Parameters<typeof declare>[2];
 export const display = (
@@ -77,6 +78,7 @@ export const timePrecisionSetting = (fallback: (typeof timePrecisionModes)[numbe
 export const commonSettings = definePluginSettings({
   ...otherCommonOptions,
   ...resyncSettings,
+  ...topicEscapeSettings,
   "topic.prefix": pluginSetting(
     string(required, high),
     "The beginning of all topics' names. It also names the connector in its records and offsets, so do not change it later.",

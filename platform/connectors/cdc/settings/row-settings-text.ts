@@ -7,7 +7,7 @@ const rowSettingNames = new Set([
   ...["decimal", "binary", "bigint.unsigned", "hstore", "interval"].map((type) => `${type}.handling.mode`),
   ...["time.precision.mode", "money.fraction.digits", "include.unknown.datatypes"],
   ...["field.name.adjustment.mode", "sanitize.field.names"],
-  ...["topic.prefix", "topic.delimiter", "topic.naming.strategy"],
+  ...["topic.prefix", "topic.delimiter", "topic.naming.strategy", "blumfeld.topic.escape.enabled"],
   "skipped.operations",
 ]);
 /** The worker applies these to the records. A converter's other settings say where its registry is, and how to log in. */

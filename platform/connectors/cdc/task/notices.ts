@@ -57,6 +57,11 @@ export class Notices {
     this.#text = shown.length === 0 ? null : shown.join("\n");
   }
 
+  /** Reports a condition of values that were sent. A reading of the table ends it, and finds it again if it holds. */
+  setUntilRead(table: string, about: string, text: string): void {
+    this.set(prefixOf(table, "rows") + about, text, [table]);
+  }
+
   /** Reports a loss. The task stores it before it gives the worker another record. */
   lose(loss: PreparedLoss): void {
     const subject = prefixOf(loss.table, loss.needs) + loss.about;

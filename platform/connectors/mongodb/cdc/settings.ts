@@ -2,6 +2,7 @@
 import { definePluginSettings, pluginSetting } from "@blumfeld/connect";
 import { high, otherOptions, password, required, string } from "@blumfeld/core/settings";
 import { resyncSettings } from "../../cdc/settings/resync-mode.ts";
+import { topicEscapeSettings } from "../../cdc/settings/topic-escape.ts";
 import { choice, count, flag, pemFiles, text } from "../base/settings.ts";
 
 const oneBatch = "the task reads one batch ahead, on one connection";
@@ -63,6 +64,7 @@ export const cdcSettings = definePluginSettings({
   "extended.headers.enabled": flag(true, "Whether headers name the connector."),
   "field.exclude.list": text("", "Fields that no record has, as database.collection.field."),
   ...resyncSettings,
+  ...topicEscapeSettings,
   ...otherOptions({
     renamed: {
       "mongodb.name": "topic.prefix",
