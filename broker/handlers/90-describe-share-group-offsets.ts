@@ -48,11 +48,12 @@ async function describeGroup(
   if (errorCode !== ErrorCode.NONE) return failed(errorCode);
   const mayDescribe = (topic: string): boolean =>
     parts.authorizer.authorize(context, AclOperation.Describe, ResourceType.Topic, topic);
+  // The group also lists deleted topics, whose names other topics may have by now.
   const asked =
     topics ??
-    [...(group?.initialized.values() ?? [])]
-      .filter(({ name }) => mayDescribe(name))
-      .map(({ name, partitions }) => ({ topicName: name, partitions: [...partitions].sort((a, b) => a - b) }));
+    [...(group?.initialized ?? [])]
+      .filter(([id, { name }]) => parts.metadata.image.topics.get(name)?.id === id && mayDescribe(name))
+      .map(([, { name, partitions }]) => ({ topicName: name, partitions: [...partitions].sort((a, b) => a - b) }));
   const described = asked.map(async ({ partitions, topicName }): Promise<DescribedTopic> => {
     const topicId = parts.metadata.image.topics.get(topicName)?.id ?? uuidZero;
     const isAllowed = mayDescribe(topicName);

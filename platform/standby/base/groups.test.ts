@@ -37,6 +37,18 @@ test("a queue neither repeats nor skips work after a switch and a fail-back", ()
     expect(await workOnQueue(source, "e")).toEqual(["a", "e"]);
   }));
 
+test("a share group has no position in a deleted topic, and one in its successor", () =>
+  inLab(async ({ target }) => {
+    const { admin } = target;
+    for (const offset of [1, 2]) {
+      await admin.createTopic({ name: "jobs", partitions: 1 });
+      await admin.alterShareGroupOffsets("queue", [{ topic: "jobs", partition: 0, startOffset: offset }]);
+      expect(await admin.describeShareGroupOffsets("queue")).toMatchObject([{ startOffset: offset }]);
+      await admin.deleteTopics(["jobs"]);
+      expect(await admin.describeShareGroupOffsets("queue")).toEqual([]);
+    }
+  }));
+
 test("copied offsets are fenced by what the topic follows, and invalid deliveries are refused", () =>
   inLab(async ({ target }) => {
     await target.admin.createTopic({ name: "jobs", partitions: 1, configs: { "blumfeld.follows": "new" } });

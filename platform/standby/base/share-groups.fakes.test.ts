@@ -29,6 +29,9 @@ test(
       [{ groups: [{ groupId: "g", topics: null, withDeliveries: true }] }, [0, 0, failed.errorCode]],
       [{ groupId: "g", topics: [{ topicName: "a", follows: "log of a", partitions: [row] }] }, [0]],
     ]);
+    const deleted = { topicName: "a", partitions: [{ ...row, errorCode: 0 }] };
+    request.mockResolvedValue({ groups: [{ errorCode: 0, topics: [deleted, ...topics] }] });
+    expect(await readShareGroup(source, "g")).toEqual(positions);
     request.mockResolvedValue({ groups: [failed] });
     await expect(readShareGroup(source, "g")).rejects.toMatchObject(error);
   }),

@@ -26,7 +26,9 @@ export async function readShareGroup(
   return groups.flatMap((group) => {
     const error = errorIn(groupId, group);
     if (error !== null) throw error;
-    return group.topics.flatMap(({ partitions, topicName }) =>
+    // Release 0.4 also lists each deleted topic of the same name. The present topic comes last.
+    const topics = new Map(group.topics.map(({ partitions, topicName }) => [topicName, partitions]));
+    return [...topics].flatMap(([topicName, partitions]) =>
       partitions.map((row) => {
         const deliveries = row.deliveries?.map(
           (one): Delivery => [Number(one.firstOffset), Number(one.lastOffset), one.deliveryState, one.deliveryCount],
