@@ -148,6 +148,23 @@ test(
 );
 
 test(
+  "the offsets do not count as copied while a group of the source is unavailable",
+  withFakes(async (fakes) => {
+    const { source, wait } = fakes;
+    source.write("a", 3);
+    source.commit("g", "a", 1);
+    const error = { retriable: true, message: "no" };
+    source.stub({ listOffsetsOfGroups: vi.fn().mockResolvedValue([{ groupId: "g", error, offsets: [] }]) });
+    const standby = await start(fakes);
+    await wait(60_000);
+    expect(standby.status.groupsMs).toBeNull();
+    error.retriable = false;
+    await wait(5_000);
+    expect([standby.status.groupsMs, subjectsOf(standby)]).toEqual([expect.any(Number), ["groups"]]);
+  }),
+);
+
+test(
   "an outage is a problem after 30 s, and is forgotten when it ends",
   withFakes(async (fakes) => {
     const { leap, source, wait } = fakes;

@@ -306,7 +306,9 @@ export class Standby {
     if (cut === null) await this.#keeper.read();
     if (cut?.state !== "stored") return this.#problems.get("groups' offsets") ?? [];
     const failures = await this.#commitChanged(cut.groups);
-    if (failures.size === 0 && !cut.failures.has(unlistedGroups)) this.#groupsMs = cut.readMs;
+    // A group that is unavailable is reported nowhere else, so the offsets' age must show it.
+    const isUnread = [...cut.failures].some(([id, { retriable }]) => retriable || id === unlistedGroups);
+    if (failures.size === 0 && !isUnread) this.#groupsMs = cut.readMs;
     await this.#keeper.read();
     // FENCED_STATE_EPOCH only means that a topic is just beginning or ceasing to be a copy, as in a promotion.
     const lasting = [...cut.failures, ...failures].filter(
