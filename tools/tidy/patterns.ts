@@ -15,6 +15,7 @@ const exceptions: Readonly<Record<string, string>> = {
   "apps/console/service/filters/text-search.ts": "escapes each character of a search string",
   "apps/operations/access/platform-access.ts": "escapes an ACL's name around its placeholders",
   "platform/mqtt/topics/topic-rules.ts": "escapes a rule's template around its variables",
+  "platform/connectors/mysql-cdc/check.ts": "escapes a grant's database around its wildcards",
   "platform/connectors/jdbc/base/table-name.ts": "inserts the dialect's quote character",
   "platform/schemas/protobuf/codec/compile.ts": "inserts the name of one of its own helpers",
   "platform/sql/expressions/literals.ts": "joins its own patterns for the fields of an interval",

@@ -40,7 +40,7 @@ const providers: readonly Provider[] = [
   {
     sign: /^(version=.*-azure|aad_auth_only=)/,
     settings: "the server parameters",
-    enableLog: "Set log_bin=ON in the server parameters",
+    enableLog: "Connect to the primary of a Flexible Server, whose binlog is always on",
     async keptLog(_, seconds) {
       if (seconds > 0) return null;
       const nextStep = "Set binlog_expire_logs_seconds=604800 in the server parameters";
@@ -66,7 +66,7 @@ async function keptLogOfRds(server: Server): Promise<DatabaseFinding> {
       : lacking("warning", "kept log", `${text}, so ${pause}`, { sql });
   } catch (error) {
     if (!(error instanceof ServerError)) throw error;
-    const text = `by default RDS removes the log within minutes, and the setting cannot be read: ${error.message}`;
+    const text = `by default RDS removes the log within minutes (Aurora within a day), and the setting cannot be read: ${error.message}`;
     return lacking("warning", "kept log", text, { sql });
   }
 }
