@@ -205,7 +205,7 @@ export class TableSink {
     const convert = rowConverter(struct, change.schema, { ...this.rules, keepsEmptyLists: false, onUnknown() {} });
     convert(change.value);
     const schema = withIdentifiers(struct, this.#isKeyed ? this.#key.idsIn(struct, change) : []);
-    await this.#fallbackNotice.announce(schema, change.schema);
+    await this.#fallbackNotice.announce(schema, change, null);
     await this.#lake.catalog.create(this.name, {
       schema,
       "partition-spec": partitionSpec(partitionBy, schema),
@@ -501,13 +501,13 @@ export class TableSink {
     await hooks.commit();
     const writer = this.#writer;
     const planned = plan(writer.metadata);
-    if (planned !== null) await this.#fallbackNotice.announce(planned.schema, change.schema);
+    if (planned !== null) await this.#fallbackNotice.announce(planned.schema, change, currentSchema(writer.metadata));
     const isDone = await reshape(writer.table, plan);
     if (isDone) this.#context.logger.info({ table: this.name }, "the table was written again with other columns");
     this.#dropKeys();
     writer.renew();
     if (this.#isKeyed) this.useKeys(change, keyNames ?? undefined);
-    await this.#fallbackNotice.settle(currentSchema(writer.metadata), change.schema);
+    await this.#fallbackNotice.settle(currentSchema(writer.metadata), change);
     return isDone;
   }
 
@@ -520,7 +520,7 @@ export class TableSink {
       throw new DataError("the value has fields for which no column can be made; give them one type");
     // A new column is hidden from readers only after the first commit of its resync.
     if (this.#writer.isTruncating && resyncIdOf(record) !== null) await hooks.commit();
-    await this.#fallbackNotice.announce(planned, change.schema);
+    await this.#fallbackNotice.announce(planned, change, currentSchema(this.metadata));
     await this.#writer.evolve(plan);
     await this.#applyWithoutRetyping(record, change, hooks, mode);
   }

@@ -16,6 +16,8 @@ export interface Change extends SchemaAndValue {
   readonly key: SchemaAndValue;
   /** Set if the value is not parsed yet. Reading `value` does that. */
   readonly json?: DecodedJson;
+  /** The fields of a document that have a Decimal128 which should get a decimal column. */
+  readonly decimals?: readonly string[] | undefined;
 }
 
 class DecodedChange implements Change {
@@ -91,16 +93,18 @@ const numberOfDecimal128 = (text: string): unknown => (/\d/.test(text) ? (decima
 
 /**
  * Parses a document in MongoDB's JSON into plain values. `place` says in the error where the text came from. With
- * `hasDecimals`, a top-level Decimal128 is a number and not a string.
+ * `decimals`, a top-level Decimal128 is a number and not a string, and its name is added to that list.
  */
-function documentIn(text: string, place: string, hasDecimals = false): unknown {
+function documentIn(text: string, place: string, decimals?: string[]): unknown {
   try {
     const json = parseDocument(text);
     const document = plainDocument(json) as Record<string, unknown>;
-    if (hasDecimals && isJsonObject(json))
+    if (decimals !== undefined && isJsonObject(json))
       for (const [name, field] of json) {
         const digits = isJsonObject(field) && field.get("$numberDecimal");
-        if (typeof digits === "string") document[name] = numberOfDecimal128(digits);
+        if (typeof digits !== "string" || name === "_id") continue;
+        document[name] = numberOfDecimal128(digits);
+        decimals.push(name);
       }
     return document;
   } catch (cause) {
@@ -132,8 +136,9 @@ function documentChange(
   const key = documentKey(givenKey);
   if (operation !== "write" || typeof after !== "string")
     return { operation: operation === "write" ? "unknown" : operation, kind: "document", key, ...noKey };
-  const value = Object.assign(documentIn(after, "the field after", hasDecimals) as object, key.value);
-  return { operation, kind: "document", key, schema: null, value };
+  const decimals: string[] | undefined = hasDecimals ? [] : undefined;
+  const value = Object.assign(documentIn(after, "the field after", decimals) as object, key.value);
+  return { operation, kind: "document", key, schema: null, value, decimals };
 }
 
 /** The change for a table without keys: each value is a new row. Null for a tombstone. */
