@@ -75,3 +75,13 @@ test("no suggested statement publishes a table that would then refuse writes", (
   });
   expect(readyFindings("own", tables.slice(0, 1), true, refusing)[1]!.sql).toEqual([]);
 });
+
+test.each([
+  ["identity", "virtual", /primary key.*has a virtual/],
+  ["identity", "stored", /primary key.*publish_generated_columns/],
+  ["filter", "list", /without the filter.*column list/],
+] as const)("a full identity is not advised where it makes updates fail: %s, %s", (reason, ifFull, advice) => {
+  const findings = refusalFindings([{ ...table("t"), root: 1, reason, ifFull }]);
+  expect(findings).toMatchObject([{ nextStep: expect.stringMatching(advice) }]);
+  expect(JSON.stringify(findings)).not.toContain("FULL;");
+});

@@ -10,10 +10,11 @@ import type { GuardMode } from "./guard/withdrawal.ts";
 export function refusalFindings(refusals: readonly Refusal[]): DatabaseFinding[] {
   // A partition is listed for itself and for its table.
   const distinct = [...new Map(refusals.map((each) => [tableText(each), each])).values()];
-  const keyless = distinct.filter(({ reason }) => reason === "identity");
+  const needsFull = ({ ifFull, reason }: Refusal): boolean => reason === "identity" && !ifFull;
+  const keyless = distinct.filter(needsFull);
   const refused = "updates and deletes would be refused for";
   const others = distinct
-    .filter(({ reason }) => reason !== "identity")
+    .filter((each) => !needsFull(each))
     .map((each) => lacking("problem", "keys", `${refused} ${tableText(each)}`, { nextStep: refusalText(each) }));
   if (keyless.length === 0) return others;
   const finding = lacking(
@@ -48,8 +49,8 @@ export function migrationFindings(mode: GuardMode, version: number, tables: read
       ? "in the rest of that transaction and for about a second after it, or until the connector runs again"
       : "until the table has an identity again or an administrator takes it out of the publication";
   const text = `updates and deletes of a table fail after a migration that ${causes.join(", ")}: ${duration}. SET UNLOGGED fails for a published table${version >= 180_000 ? ", and SET EXPRESSION for its virtual columns" : ""}`;
-  const nextStep =
-    "Set REPLICA IDENTITY FULL before you drop a key. None of this happens if the connector makes its own publication as a user who may create event triggers";
+  const exception = version >= 180_000 ? ", unless the table has an unpublished generated column" : "";
+  const nextStep = `Set REPLICA IDENTITY FULL before you drop a key${exception}. None of this happens if the connector makes its own publication as a user who may create event triggers`;
   return [lacking("warning", "migrations", text, { nextStep })];
 }
 

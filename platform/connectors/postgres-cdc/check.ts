@@ -9,7 +9,13 @@ import { literal, quoted } from "./base/sql.ts";
 import { TypeCatalog } from "./base/type-catalog.ts";
 import { chooseTables } from "./catalog/partitions.ts";
 import { type Publication, readPublication } from "./catalog/publication.ts";
-import { type Refusal, readRefusals } from "./catalog/refusals.ts";
+import {
+  type FullObstacle,
+  fullObstacleText,
+  type Refusal,
+  readFullObstacles,
+  readRefusals,
+} from "./catalog/refusals.ts";
 import { guardedTables } from "./catalog/row-security.ts";
 import { namesOf, TableCatalog, type TableFacts } from "./catalog/tables.ts";
 import { acceptsGuard, type Provider, type Standing, settingAdvice, standingOf } from "./check-providers.ts";
@@ -50,7 +56,8 @@ export const checkPostgres: DatabaseCheck = async (url, { publishes = false, sou
     const isOwn = publishes && ready === null;
     const refusing = tables
       .flatMap(({ oid }) => refusals.get(oid) ?? [])
-      .filter(({ reason }) => !isOwn || reason !== "stored");
+      .filter(({ reason }) => !isOwn || reason !== "stored")
+      .map((each) => (isOwn && each.ifFull === "stored" ? { ...each, ifFull: null } : each));
     const common = [
       ...(await checkServer(session, standing.provider)),
       ...(await checkUser(session, standing, tables, refusing, publishes)),
@@ -59,7 +66,10 @@ export const checkPostgres: DatabaseCheck = async (url, { publishes = false, sou
       ...(isOwn ? [] : await checkPublications(session, tables, ready?.name)),
       ...checkTables(tables, refusing, ready !== null),
     ];
-    if (!publishes) return [...common, ...(await checkOldRows(catalog, tables)), ...(await checkSlots(session))];
+    if (!publishes) {
+      const oldRows = await checkOldRows(catalog, tables, await readFullObstacles(session, name));
+      return [...common, ...oldRows, ...(await checkSlots(session))];
+    }
     const wanted = isOwn ? guardModeOf({ ...ownPublication, ...source }) : "off";
     const isRefused = wanted === "trigger" && !(standing.mayCreateTriggers && (await acceptsGuard(session)));
     const mode = isRefused ? "poll" : wanted;
@@ -297,7 +307,11 @@ function checkTables(
 }
 
 /** Finds the tables whose rows cannot be rebuilt from their changes by key, as SQL jobs do, unless the log has old rows. */
-async function checkOldRows(catalog: TableCatalog, tables: readonly TableFacts[]): Promise<DatabaseFinding[]> {
+async function checkOldRows(
+  catalog: TableCatalog,
+  tables: readonly TableFacts[],
+  obstacles: ReadonlyMap<number, FullObstacle>,
+): Promise<DatabaseFinding[]> {
   const findings: DatabaseFinding[] = [];
   const keyed = tables.filter(({ hasPrimaryKey, identity }) => hasPrimaryKey && (identity === "d" || identity === "i"));
   for (const table of keyed) {
@@ -311,11 +325,16 @@ async function checkOldRows(catalog: TableCatalog, tables: readonly TableFacts[]
       table.identity === "i"
         ? "its deletes have the columns of an index, which may not be those of the primary key"
         : `a large value in ${unmarked.map(({ name }) => name).join(", ")} is not in the log of an update that does not touch it, and has to be read from the table later`;
+    const obstacle = obstacles.get(table.oid);
+    const advice = obstacle === undefined ? { sql: [fullIdentity(table)] } : { nextStep: fullObstacleText(obstacle) };
     if (table.identity === "i" || unmarked.length > 0)
       findings.push(
-        lacking("warning", "old rows", `SQL needs REPLICA IDENTITY FULL for ${TableCatalog.nameOf(table)}: ${reason}`, {
-          sql: [fullIdentity(table)],
-        }),
+        lacking(
+          "warning",
+          "old rows",
+          `SQL needs REPLICA IDENTITY FULL for ${TableCatalog.nameOf(table)}: ${reason}`,
+          advice,
+        ),
       );
   }
   if (findings.length > 0 || keyed.length === 0) return findings;

@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { type Config, RetriableError } from "@blumfeld/connect";
 import { checkPostgres, postgresCdc, postgresTraces, removePostgresTraces } from "@blumfeld/connectors/postgres-cdc";
 import { capturedTables } from "@blumfeld/connectors/postgres-cdc/captured-tables.ts";
-import { readRefusals } from "@blumfeld/connectors/postgres-cdc/catalog/refusals.ts";
+import { readFullObstacles, readRefusals } from "@blumfeld/connectors/postgres-cdc/catalog/refusals.ts";
 import pg from "pg";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { eventually, FollowedCopy } from "../../commands/compat/cdc/followed-copy.ts";
@@ -150,6 +150,22 @@ describe("the publication", () => {
     await shop.sql(dropKey);
     await eventually(() => shop.sql(update));
     await eventually(() => expect(shop.copy.notices("t")).toContain("has no replica identity"));
+  });
+
+  test("refuses writes under a full identity exactly where that was foreseen", async () => {
+    await using shop = await openShop(`${plain}; ALTER TABLE t REPLICA IDENTITY NOTHING`);
+    const [{ version }] = await shop.sql("SELECT current_setting('server_version_num')::int AS version");
+    const session = { query: shop.sql, version };
+    for (const column of ["", generated("STORED"), ...(hasVirtual ? [generated("VIRTUAL")] : [])])
+      for (const entry of ["", "(id)", ...(hasVirtual ? ["WITH (publish_generated_columns = stored)"] : [])]) {
+        await shop.sql(`BEGIN; ${column}; CREATE PUBLICATION own FOR TABLE t ${entry}`);
+        const [obstacle = null] = (await readFullObstacles(session, "own")).values();
+        expect([...(await readRefusals(session, "own")).values()]).toMatchObject([{ ifFull: obstacle }]);
+        await shop.sql(full);
+        const [{ status }] = await Promise.allSettled([shop.sql(update)]);
+        expect(obstacle !== null, `${column} ${entry}`).toBe(status === "rejected");
+        await shop.sql("ROLLBACK");
+      }
   });
 
   test("refuses writes exactly where the rule says so", async () => {
