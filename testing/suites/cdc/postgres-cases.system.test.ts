@@ -152,7 +152,7 @@ describe("PostgresCdc on a real database", { timeout: 360_000 }, () => {
       offsets: async () => [null],
     });
     while (task.report!().notice === null) await task.poll();
-    expect(task.report!().notice).toContain('ALTER PUBLICATION "lacking" ADD TABLE "public"."forgotten"');
+    expect(task.report!().notice).toContain('ALTER PUBLICATION "lacking" ADD TABLE ONLY "public"."forgotten"');
     stop.abort();
     await task.close?.();
   });

@@ -154,7 +154,7 @@ function lossOfLeaving(id: TableId, { oid }: TableShape, view: CatalogView, { ch
     );
   const nextStep = isFiltered(config)
     ? "The connector adds it again. If another connector has removed it, give each its own publication.name."
-    : `Run ALTER PUBLICATION ${quoted(publicationOf(config))} ADD TABLE ${tableSql(id)};`;
+    : `Run ALTER PUBLICATION ${quoted(publicationOf(config))} ADD TABLE ONLY ${tableSql(id)};`;
   const text = `${name} has vanished from the publication ${publication?.name ?? publicationOf(config)}, so the connector has missed its changes since then. ${nextStep}`;
   return blocked(text);
 }

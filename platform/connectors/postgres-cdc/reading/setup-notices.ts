@@ -89,7 +89,7 @@ function unpublishedNotice(
     refusal === undefined
       ? ""
       : ` Publishing ${tableText(refusal)} now would make its updates fail. ${refusalText(refusal)}`;
-  const harmless = missing.filter(({ oid }) => !refusals.has(oid)).map(tableSql);
+  const harmless = missing.filter(({ oid }) => !refusals.has(oid)).map((table) => `ONLY ${tableSql(table)}`);
   const advice =
     harmless.length === 0 ? "You can" : `Run ALTER PUBLICATION ${quoted(name)} ADD TABLE ${harmless.join(", ")}; or`;
   const text = `The publication ${name} lacks ${namesOf(missing)}, so the connector gets no changes of them. ${advice} name only the other tables in table.include.list.${caution}`;
