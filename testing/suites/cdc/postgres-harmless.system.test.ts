@@ -226,6 +226,22 @@ function alterWhileFrozen(database: string): void {
   });
 }
 
+describe("the first snapshot", () => {
+  test("keeps the notice of an omitted column", async () => {
+    await using shop = await openShop(`${plain}; CREATE TYPE pair AS (a int, b int); ALTER TABLE t ADD odd pair`);
+    await shop.copy.start();
+    await eventually(() => expect(shop.copy.operations("t")).toBe("rr"));
+    expect(shop.copy.status).toContain("public.t.odd is omitted");
+  });
+
+  test("is not watched by the server if it is to hold its locks", async () => {
+    await using shop = await openShop(plain, { "snapshot.locking.mode": "hold", "database.user": "app" });
+    await shop.copy.start();
+    const loops = "SELECT pid FROM pg_stat_activity WHERE datname = $1 AND query LIKE 'DO%blocked_ms%'";
+    expect(await shop.sql(loops, [shop.name])).toEqual([]);
+  });
+});
+
 describe("a migration", () => {
   test.each(["ALTER TABLE u ADD v int", "CREATE INDEX CONCURRENTLY ON t (n)"])(
     "passes a first snapshot whose rows nobody takes, and only the unread tables are read again: %s",

@@ -282,6 +282,8 @@ export const isOn = (config: Config, name: string, fallback = false): boolean =>
 /** Whether the connector decides which tables its publication has. */
 export const isFiltered = (config: Config): boolean => lower(config["publication.autocreate.mode"], "") === "filtered";
 
+export const keepsLocks = (config: Config): boolean => lower(config["snapshot.locking.mode"], "") === "hold";
+
 export const publicationOf = (config: Config): string => config["publication.name"] ?? "dbz_publication";
 
 export function valueModes(config: Config, moneyDigits = 2): ValueModes {

@@ -162,7 +162,10 @@ function incrementalSnapshot(
       filterOf: (table) => factsOf.get(table)?.filter ?? null,
       async onTable({ condition, table }) {
         await requireAllRows(session, [factsOf.get(table)!]);
-        if (condition === null) notices.repair(tableText(table.id), "rows");
+        if (condition !== null) return;
+        notices.repair(tableText(table.id), "rows");
+        // This reports the omitted columns again, which no reading repairs.
+        await running.catalog.describe(factsOf.get(table)!);
       },
     }),
   });

@@ -1,8 +1,9 @@
 // Creates and changes the connector's publication, so that no statement of the application fails or waits because of it.
 import { systemTimers } from "@blumfeld/host/process";
 import type { TableId } from "../../cdc/index.ts";
-import { isFiltered, isOn, publicationOf } from "../base/settings.ts";
+import { isFiltered, isOn, keepsLocks, publicationOf } from "../base/settings.ts";
 import { quoted, tableSql } from "../base/sql.ts";
+import { yieldingQueries } from "../base/yielding.ts";
 import { chooseTables } from "../catalog/partitions.ts";
 import type { Publication } from "../catalog/publication.ts";
 import { readRefusals } from "../catalog/refusals.ts";
@@ -63,7 +64,9 @@ export async function preparePublication(
   const isShared = await mayBeShared(session, config["slot.name"] ?? "debezium");
   const statements = publicationSql(found, config, await withSignalTable(running, tables), isShared);
   if (found === null && maySendGenerated(running)) statements.push(sendGeneratedSql(publicationOf(config)));
-  const queries = watchedQueries({ ...running, timers: systemTimers });
+  const parts = { ...running, timers: systemTimers };
+  // The server's watch outlasts these statements, and would end the first snapshot, which follows on this session.
+  const queries = keepsLocks(config) ? yieldingQueries(parts) : watchedQueries(parts);
   for (const statement of identitySql(config, tables)) {
     logger.info({ statement }, "the connector prepares the database");
     await queries.query(statement);

@@ -61,9 +61,10 @@ export async function readTables(reading: SnapshotReading): Promise<number> {
     return onRow({ ...row, mark });
   };
   for (const [index, facts] of tables.entries()) {
+    await onTable(facts, `${index + 1} of ${tables.length}`);
+    // This reports omitted columns, so it follows `onTable`, which withdraws the notices of the table.
     const table = await catalog.describe(facts);
     const name = tableText(table.id);
-    await onTable(facts, `${index + 1} of ${tables.length}`);
     const { columnsOf, sql } = selectOf(facts, table, formats.of(table), config, reading.conditions?.get(name));
     let places: readonly number[] | null = null;
     let isNewTable = true;

@@ -14,7 +14,7 @@ import {
 } from "../../cdc/index.ts";
 import type { Session } from "../base/database.ts";
 import { snapshotOffset } from "../base/position.ts";
-import { isFiltered } from "../base/settings.ts";
+import { isFiltered, keepsLocks } from "../base/settings.ts";
 import { literal } from "../base/sql.ts";
 import { VisibleTransactions } from "../base/visible-transactions.ts";
 import { TableCatalog, type TableFacts } from "../catalog/tables.ts";
@@ -222,7 +222,7 @@ async function readAll(
       logger,
       isBlocking: await blockingCheck(session, outside),
       isRepeatable: () => isResumable,
-      keepsLocks: config["snapshot.locking.mode"]?.trim().toLowerCase() === "hold",
+      keepsLocks: keepsLocks(config),
       rowCount: () => rowCount,
       giveWay: () => void session.close(),
     };
