@@ -51,7 +51,7 @@ test("SELECT on the chosen tables is enough", async () => {
 test.each([
   [rds, "parameter group", "automated backups"],
   [google, "database flags", "point-in-time"],
-  [azure, "server parameters", "log_bin=ON"],
+  [azure, "server parameters", "always on"],
 ])("%j gets steps that its users can take", async (server, settings, enableLog) => {
   const found = await complaints({ ...server, binlog_row_image: "MINIMAL", binlog_expire_logs_seconds: "60" });
   expect(found).toMatch(new RegExp(`Set binlog_row_image=FULL in .*${settings}.*needs a new snapshot`));
