@@ -127,6 +127,19 @@ test("a new empty partition is no loss, unlike one that is attached or detached"
   await equal(shop, copy);
 });
 
+test("the changes of a renamed table's partitions reach its new topic", async () => {
+  const shop = await open();
+  await shop.sql("CREATE TABLE t (id int PRIMARY KEY) PARTITION BY LIST (id); CREATE TABLE p PARTITION OF t DEFAULT");
+  await using copy = await shop.copy("[tu]", { "publish.via.partition.root": "true" }).start();
+  await shop.sql("INSERT INTO t VALUES (1)");
+  await equal(shop, copy);
+  await shop.sql("ALTER TABLE t RENAME TO u");
+  await equal(shop, copy, "u");
+  await shop.sql("INSERT INTO u VALUES (2)");
+  await equal(shop, copy, "u");
+  expect([copy.operations("t"), copy.operations("u")]).toEqual(["c", "rc"]);
+});
+
 test("a partition that is created, filled and attached in one transaction is a notice", async () => {
   const shop = await open();
   await shop.sql(`CREATE TABLE t (id serial PRIMARY KEY, n int DEFAULT 1) PARTITION BY LIST (id);

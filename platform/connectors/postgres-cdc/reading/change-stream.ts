@@ -70,6 +70,8 @@ export interface ChangeStreamOptions {
   readonly onRelation?: (relation: MessageOf<"relation">, xid: number, previousOid: number | null) => Promise<void>;
   /** Called in its place if the snapshot has seen the transaction. */
   readonly onEarlierRelation?: (relation: MessageOf<"relation">) => Promise<void>;
+  /** Returns the table's name in the transaction `xid` if that is no longer the announced one, and otherwise null. */
+  readonly laterName?: (relation: MessageOf<"relation">, announcedXid: number, xid: number) => Table["id"] | null;
   /** Called before the first change that the log has of a partition under its table's name. The change waits. */
   readonly onPartition?: (tableOid: number, partitionOid: number, xid: number) => Promise<void>;
   /** Called before the record of a TRUNCATE is made. If it returns a promise, the record waits for that. */
@@ -265,7 +267,10 @@ export class ChangeStream {
     const name = tableText(table.id);
     const isChosen = choice.has(table.id);
     const roles = { isChosen, isSignal: name === this.#signalTable, isOutbox: name === this.#outboxTable };
-    const relation = relationOf(message, table, isChosen ? this.#formatOf(table) : null, roles);
+    const relation = relationOf(message, table, isChosen ? this.#formatOf(table) : null, {
+      ...roles,
+      announcedXid: xid,
+    });
     this.#relations.set(message.oid, relation);
   }
 
@@ -306,6 +311,11 @@ export class ChangeStream {
   #onChange(message: RowChange, lsn: bigint): Promise<void> | null {
     const relation = this.#relationOf(message.oid);
     const xid = this.#transaction?.xid ?? 0;
+    const name = this.#options.laterName?.(relation.message, relation.announcedXid, xid);
+    if (name) {
+      relation.message = { ...relation.message, ...name };
+      relation.isOutdated = true;
+    }
     const { keyUntilXid } = relation.table;
     if (relation.isOutdated === true || (keyUntilXid !== undefined && isBefore(keyUntilXid, xid)))
       return this.#onRelation(relation.message).then(() => this.#onChange(message, lsn) ?? undefined);

@@ -81,6 +81,7 @@ export async function followLog(following: Following): Promise<void> {
     onRelation: (relation, xid, previousOid) => watch.onRelation(relation, xid, previousOid),
     onEarlierRelation: (relation) => watch.onEarlierRelation(relation),
     completed: (relation, isEarlier) => (isEarlier ? watch.completedEarlier(relation) : watch.completed(relation)),
+    laterName: (relation, announcedXid, xid) => watch.laterName(relation, announcedXid, xid),
     onPartition: (tableOid, partitionOid, xid) => watch.onPartition(tableOid, partitionOid, xid),
     onTruncate: (table, xid) => watch.onTruncate(table, xid),
     fetch: (wanted) => unchanged.fetch(wanted),

@@ -5,9 +5,11 @@ import type { LoggedTable } from "../catalog/tables.ts";
 import type { RelationMessage, TextRow } from "../replication/pgoutput.ts";
 
 export interface Relation {
-  readonly message: CompletedRelation;
+  message: CompletedRelation;
+  /** The transaction in which the message was last compared with the catalog. */
+  readonly announcedXid: number;
   table: LoggedTable;
-  /** Set if the table's key has to be decided anew before its next change. */
+  /** Set if the table's key or topic has to be decided anew before its next change. */
   isOutdated?: boolean;
   /** Whether the settings choose the table, so that its changes become records. */
   readonly isChosen: boolean;
@@ -30,7 +32,7 @@ export function relationOf(
   message: RelationMessage,
   table: LoggedTable,
   format: TableFormat | null,
-  { isChosen, isOutbox, isSignal }: Pick<Relation, "isChosen" | "isSignal" | "isOutbox">,
+  { announcedXid, isChosen, isOutbox, isSignal }: Pick<Relation, "announcedXid" | "isChosen" | "isSignal" | "isOutbox">,
 ): Relation {
   const places = [...table.columns.keys()];
   const nameOf = (place: number): string => table.columns[place]!.name;
@@ -38,6 +40,7 @@ export function relationOf(
   const key = places.filter((place) => format?.keyColumns.includes(nameOf(place)));
   return {
     message,
+    announcedXid,
     table,
     isChosen,
     isSignal,

@@ -51,6 +51,8 @@ export class TableWatch {
   /** The OIDs of the tables that this run has taken for new ones, whose rows are all in the log. */
   readonly #createdOids = new Set<number>();
   #lastView: CatalogView | null = null;
+  /** For each table's OID, what the first check that found it under its present name has seen. */
+  #namedSince = new Map<number, CatalogView["visible"]>();
   /** The tables as this run's snapshot has read them, or as the run before has left them. */
   #firstKnown: KnownTables<TableShape> | null = null;
   /** Each check builds on the result of the one before. */
@@ -138,6 +140,17 @@ export class TableWatch {
     const table = this.#view.byOid.get(relation.oid);
     if (!this.#running.resyncs.isAutomatic || table === undefined || shape?.oid !== table.oid) return relation;
     return withGenerated(relation, { columns: shape.columns, key: table.key });
+  }
+
+  /**
+   * Returns the table's name in the transaction `xid`, if it was renamed after the log announced it in `announcedXid`.
+   * The log announces no new name for the changes of partitions, and on older servers no new name of a schema.
+   */
+  laterName(relation: RelationMessage, announcedXid: number, xid: number): TableId | null {
+    const table = this.#view.byOid.get(relation.oid);
+    if (table === undefined || isNamedAlike(table, relation)) return null;
+    const since = this.#namedSince.get(table.oid)!;
+    return since.sees(announcedXid) && !since.sees(xid) ? idOf(table) : null;
   }
 
   /** Call this when the log has a change of a partition. Finds a partition that came and went between two checks. */
@@ -244,8 +257,18 @@ export class TableWatch {
     for (const oid of keylessOids) await this.#expectNoKey(oid);
     for (const oid of createdOids) this.#createdOids.add(oid);
     await resyncs.report({ known, losses: [...ofSettings, ...losses], joined });
+    this.#noteNames(view);
     this.#lastView = view;
     this.#firstKnown = isSnapshot ? known : (this.#firstKnown ?? before ?? known);
+  }
+
+  #noteNames({ tables, visible }: CatalogView): void {
+    const entries = tables.map((table) => {
+      const former = this.#lastView?.byOid.get(table.oid);
+      const keepsName = former !== undefined && isNamedAlike(former, table);
+      return [table.oid, keepsName ? this.#namedSince.get(table.oid)! : visible] as const;
+    });
+    this.#namedSince = new Map(entries);
   }
 
   /**
@@ -360,6 +383,9 @@ function hasColumnsOf(table: CatalogTable, { columns: logged }: RelationMessage)
   );
   return one === other;
 }
+
+const isNamedAlike = (one: TableId, other: TableId): boolean =>
+  one.name === other.name && one.namespace === other.namespace;
 
 const isSameKey = (one: readonly string[], other: readonly string[]): boolean =>
   one.length === other.length && one.every((name) => other.includes(name));
