@@ -67,6 +67,21 @@ test.each([
   expect(completed.columns.map(({ name }) => name).join(" ")).toBe(expected);
 });
 
+test.each([{ name: "x" }, { namespace: "x" }])("%o applies from the first check that finds it", async (change) => {
+  const database = await watched([root, part]);
+  const nameIn = (xid: number, announcedXid = 50) => database.watch.laterName(logged(root), announcedXid, xid);
+  expect(nameIn(150)).toBeNull();
+  for (const nextXid of [200, 300]) {
+    database.nextXid = nextXid;
+    await database.migrate({ ...root, ...change }, part);
+  }
+  expect(nameIn(150)).toBeNull();
+  expect(nameIn(250)).toEqual({ namespace: "s", name: "root", ...change });
+  expect(nameIn(350, 340)).toBeNull();
+  await database.migrate();
+  expect(nameIn(350)).toBeNull();
+});
+
 describe("a check", () => {
   test("remembers the chosen tables without the outbox, and reports nothing at first", async () => {
     const database = new WatchedDatabase([], { "table.exclude.list": "s.u", "blumfeld.outbox.table": " s.out " });
