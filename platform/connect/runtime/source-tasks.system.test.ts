@@ -5,6 +5,7 @@ import { type Subject, startMsMax, startSubject } from "@blumfeld/testing/suites
 import { letTimePass } from "@blumfeld/testing/support/real-time.ts";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { RetriableError } from "../api/connector.ts";
+import { waitReasonOf } from "../client/waiting.ts";
 import { TaskSuperseded } from "./base/task-control.ts";
 import { ListSource } from "./test-support/list-connectors.ts";
 import { TestWorker } from "./test-support/test-worker.ts";
@@ -117,6 +118,24 @@ test("a task that fails keeps the offsets of what Kafka has, so that its next ru
   await vi.waitFor(() => expect(worker.stateOf("failing-0")?.state).toBe("FAILED"), soon);
   expect(await worker.runtime.offsets("failing", config)).toEqual([
     { partition: { list: "only" }, offset: { next: 2 } },
+  ]);
+});
+
+test("a restarted source counts as waiting until a poll succeeds", async () => {
+  const source = new ListSource([]);
+  await using worker = await TestWorker.start(broker.bootstrap, [source.connector]);
+  let pollCount = 0;
+  source.beforePoll = () => {
+    if (++pollCount === 1) throw new Error("login refused");
+  };
+  await worker.run("refused", { "connector.class": "ListSource", topic: nextTopic() });
+  await vi.waitFor(() => expect(pollCount).toBeGreaterThan(3), soon);
+  const reports = worker.reports.filter(({ task }) => task === "refused-0");
+  expect(reports.map((report) => [report.state, waitReasonOf([report])])).toEqual([
+    ["RUNNING", null],
+    ["FAILED", null],
+    ["RUNNING", "The task was restarted after this failure: Error: login refused"],
+    ["RUNNING", null],
   ]);
 });
 

@@ -23,8 +23,11 @@ export interface TaskControl {
   readonly isPaused: boolean;
   /** Resolves when the task is no longer paused, or has to end. */
   resumed(): Promise<void>;
-  /** Call this when the task has started. Its status is then RUNNING. */
-  started(): void;
+  /**
+   * Call this when the task has started. Its status is then RUNNING. `reportsPolls`: the task calls `noticed` after each
+   * poll. If it was restarted after a failure, it counts as waiting until the first such call.
+   */
+  started(options?: { readonly reportsPolls: boolean }): void;
   /** Shows in the task's status that the task waits for another system, with the reason. Null: it no longer waits. */
   waiting(reason: string | null): void;
   /** Shows what the task reports about itself in its status, until it reports something else. */

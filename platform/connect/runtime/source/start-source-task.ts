@@ -108,7 +108,7 @@ export async function runSourceTask(start: SourceTaskStart, control: TaskControl
     const errors = errorsOf(settings, control, counts);
     const retrier = new TaskRetrier(control, settings.get("blumfeld.task.retry.timeout.ms"));
     closers.add(() => retrier.close());
-    control.started();
+    control.started({ reportsPolls: true });
     counts.isEndHidden = () => task.completeUpToMs === undefined || task.isEndHidden === true;
     counts.evidence.intervalMs = (task.pollIntervalMs ?? 0) + transactionMsOf(settings, parts);
     const topicBytesMax = (topic: string) => topics.bytesMax(topic);

@@ -17,6 +17,7 @@ import {
   within,
 } from "@blumfeld/core/base";
 import { type Config, RecordFailure } from "../../api/connector.ts";
+import { unpolledText } from "../../client/waiting.ts";
 import type { Actor } from "../../rights/actor.ts";
 import { type TaskControl, TaskSuperseded } from "../base/task-control.ts";
 import type { Acting } from "../base/worker-parts.ts";
@@ -137,12 +138,13 @@ export class ManagedTask implements TaskControl {
     return new Promise((resolve) => void this.#wake.push(resolve));
   }
 
-  started(): void {
+  started({ reportsPolls } = { reportsPolls: false }): void {
     this.#isStarted = true;
     this.logger.info(this.id, "the task has started");
-    this.#waitReason = null;
+    this.#waitReason = reportsPolls && this.#lastFailure !== null ? `${this.#lastFailure}\n${unpolledText}` : null;
     this.#notice = null;
-    this.#tell(this.#isPaused ? "PAUSED" : "RUNNING", this.#lastFailure);
+    if (this.#isPaused) this.#tell("PAUSED", this.#lastFailure);
+    else this.waiting(this.#waitReason);
     if (this.#lastFailure === null || this.signal.aborted) return;
     this.#forgetFailure = this.timers.after(failureShownMs, () => {
       this.#lastFailure = null;
@@ -157,6 +159,7 @@ export class ManagedTask implements TaskControl {
   }
 
   noticed(text: string | null, tablesByLine?: PassingNotice["tablesByLine"]): void {
+    if (this.#waitReason?.endsWith(unpolledText)) this.waiting(null);
     if (text === (this.#notice?.text ?? null)) return;
     const sinceMs = this.#notice?.sinceMs ?? Math.round(this.clock.wallMs());
     this.#notice = text === null ? null : { text, sinceMs, ...(tablesByLine && { tablesByLine }) };
