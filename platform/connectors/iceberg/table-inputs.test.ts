@@ -187,3 +187,17 @@ test("after a slow commit, the task takes records for half an interval", async (
   await worker.put();
   expect(await lab.ids()).toEqual([1, 2]);
 });
+
+test("a rollback is found at a takeover also if the partitions are not in the order of their numbers", async () => {
+  const lab = await rolledBack(byTopic);
+  const worker = await lab.start(byTopic, [0, 2]);
+  await worker.assign(1);
+  await worker.catchUp();
+  expect(await lab.ids("a.t1")).toEqual([1, 2, 3]);
+});
+
+test("a sink that now names its table writes nothing to a rolled back table of its former routes", async () => {
+  const lab = await rolledBack(byField);
+  await lab.run({ "iceberg.tables": "a.t0" });
+  expect(await lab.ids("a.t1")).toEqual([1]);
+});

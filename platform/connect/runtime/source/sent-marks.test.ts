@@ -88,3 +88,38 @@ test("a mark needs a stored offset, and a failed write is logged", async () => {
   await send({ at: 2 });
   expect(warn).toHaveBeenCalledExactlyOnceWith({ error: "Error: away" }, expect.any(String));
 });
+
+test("a write that hangs holds up the records only until the timeout", async () => {
+  const { clock, send, warn, write } = await lab({});
+  write.mockImplementationOnce(
+    (_offsets, signal?: AbortSignal) =>
+      new Promise<void>((_, reject) => signal!.addEventListener("abort", () => reject(signal!.reason))),
+  );
+  const sending = send({ at: 1 });
+  clock.run(5000);
+  await sending;
+  expect(warn.mock.calls[0]![0]).toEqual({ error: "Error: not stored within offset.flush.timeout.ms=5000" });
+});
+
+test("an offset without a mark is stored as it is, and settling then writes nothing", async () => {
+  const { marks, write } = await lab({ at: 1 });
+  await marks.write([{ partition, offset: { at: 2 } }]);
+  await marks.settle();
+  expect(write.mock.calls.map(([offsets]) => offsets)).toEqual([[{ partition, offset: { at: 2 } }]]);
+});
+
+test("a later mark does not bring back a removed offset", async () => {
+  const { marks, send, start, warn } = await lab({ at: 1 });
+  await send({ at: 2 });
+  await marks.write([{ partition, offset: null }]);
+  await send({ at: 3 });
+  expect((await start()).from).toBeNull();
+  expect(warn).not.toHaveBeenCalled();
+});
+
+test("records at the stored offset replace an inherited mark", async () => {
+  const { left, send, start } = await lab({ at: 1 });
+  await send({ at: 5 });
+  await (await start()).send({ at: 1 });
+  expect(await left()).toBeNull();
+});

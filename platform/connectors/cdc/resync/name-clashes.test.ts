@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { TopicNames } from "../records/names.ts";
 import type { TableId } from "../table.ts";
-import { nameClashes } from "./name-clashes.ts";
+import { formerTablesOf, heirOf, nameClashes } from "./name-clashes.ts";
 
 const names = new TopicNames({ "topic.prefix": "p" });
 const naming = { topicOf: (id: TableId) => names.ofTable(id), unicodeStrategy: names.unicodeStrategy };
@@ -32,4 +32,14 @@ test("a loss names the table that shares its topic, and no strategy that would n
     sharing,
   ]);
   expect(nameClashes(three, three, { topicOf: naming.topicOf }, false)[0]).toMatchObject(sharing);
+});
+
+test("a table inherits only from the tables of its topic that are no longer captured", () => {
+  const heir = tables[0]!;
+  const known = {
+    tables: new Map(tables.map((id) => [`s.${id.name}`, { id, shape: id === heir ? {} : null }])),
+    facts: {},
+  };
+  expect(formerTablesOf(heir, known, naming)).toEqual(["s.用户"]);
+  expect(tables.map((id) => heirOf(id, known, naming))).toEqual(tables.with(1, heir));
 });

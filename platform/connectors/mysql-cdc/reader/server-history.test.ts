@@ -5,7 +5,7 @@ import { MalformedEvent } from "../binlog/little-endian-reader.ts";
 import { GtidSources } from "../position/gtid-sources.ts";
 import { checksumOf, originField, originOf, originText } from "../position/log-origin.ts";
 import { readOffset } from "../position/log-position.ts";
-import { ConnectionLost } from "../protocol/errors.ts";
+import { ConnectionLost, ServerError } from "../protocol/errors.ts";
 import { mariadbFacts } from "../test-support/statements.ts";
 import { forkOf, originAt, type ServerLog } from "./server-history.ts";
 
@@ -110,4 +110,13 @@ test("a replica must have the last GTID with its source's time of commit, where 
   for (const event of [made(77), made(0), made(78, 9), eventOf("")])
     expect(await forkWith("replica", event)).toBeNull();
   expect(await forkWith("replica", made(78), "member")).toBeNull();
+});
+
+test("of the server's errors, only the refusal to read at the last event shows a fork", async () => {
+  expect(await forkWith(uuid, new ServerError(1236, "", "no event"))).toContain("is not the one");
+  await expect(forkWith(uuid, new ServerError(1045, "", "denied"))).rejects.toThrow("denied");
+});
+
+test("an event that ends where the last one begins does not count as that one", async () => {
+  expect(await forkWith(uuid, eventOf("ours", 869))).toContain("is not the one");
 });

@@ -136,3 +136,24 @@ test("the server ends the lock of a silent worker, and the snapshot then does no
   await steps([], { locker: { query }, connect: undefined });
   expect(seen.join(" ")).toBe("FLUSH 86400 LOCK");
 });
+
+test("writes to unlocked tables are looked for from before the wait for writers up to the snapshot", async () => {
+  const seen: string[] = [];
+  const query = async (sql: string): Promise<string[][]> => {
+    seen.push(sql);
+    return [["7"]];
+  };
+  const logEnd = async () => ({ ...start, file: `statement ${seen.length}` });
+  const writtenBetween: WritePause["writtenBetween"] = async (from, to) => {
+    seen.push(`${from.file} to ${to.file}`);
+    return [];
+  };
+  await steps([], { ...tablesOf(17), prefersTables: true, locker: { query }, logEnd, writtenBetween });
+  expect(seen.slice(0, 4)).toEqual([
+    "SET SESSION lock_wait_timeout=1, wait_timeout=2",
+    "LOCK TABLES `shop`.`t16` READ",
+    "UNLOCK TABLES",
+    "SET SESSION wait_timeout=86400",
+  ]);
+  expect(seen.at(-1)).toBe("statement 0 to begun");
+});
