@@ -140,6 +140,18 @@ test.each(["before", "after"] as const)("a commit that fails %s its effect is re
   expect(await lab.rows()).toEqual([...rowsOf([1]), ...rowsOf([2, 3], "b")]);
 });
 
+test.each(["manifest", "data file"])("a commit in doubt is not repeated without its %s", async (lost) => {
+  const lab = await TableLab.create();
+  const writer = await lab.writer();
+  const batch = await lab.seal(writer, rowsOf([1]));
+  lab.before(/^commit/, outage);
+  await expect(writer.commit(batch)).rejects.toThrow(LakeUnavailable);
+  const location = lost === "manifest" ? batch.manifests[0]!.manifest_path : batch.files[0]!.file_path;
+  await writer.table.view.store.remove(location);
+  expect(await writer.commit(batch)).toBe(false);
+  expect(lab.metadata.snapshots).toEqual([]);
+});
+
 test("abort keeps the files of a commit whose response was lost", async () => {
   const lab = await TableLab.create();
   const writer = await lab.writer();

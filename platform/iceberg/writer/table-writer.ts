@@ -6,6 +6,7 @@
 import { assert } from "@blumfeld/core/base";
 import type { ContentFile, NewManifest } from "../files/manifest.ts";
 import {
+  FileMissing,
   LakeUnavailable,
   newestRecordProperty,
   type Row,
@@ -253,6 +254,7 @@ export class TableWriter {
       // `isBeforeReshape` means that a rollback has brought back files from before a change of column types.
       if (!this.continues(offsets, ranges) || view.isBeforeReshape) return null;
       if (batch.columnIds?.some((id) => !columnIds.has(id))) return null;
+      if (batch.isInDoubt && (await hasLostFiles(view, batch))) return null;
       const replaced = new Set(ranges.flatMap((range) => range.replaced ?? []));
       const kept = (all: ReadonlyMap<string, number>) => [...all].filter(([input]) => !replaced.has(input));
       const { properties, summary } = progressEntries(metadata, use.branch, use.writer, {
@@ -349,5 +351,17 @@ export class TableWriter {
     this.#files.use(view);
     this.#keyOfRow = keyReader(view.schema, keyIds);
     this.#keyOfKey = keyReader(selected(view.schema, keyIds), keyIds);
+  }
+}
+
+/** A commit whose response was lost may have been applied, rolled back and expired, which has removed its files. */
+async function hasLostFiles({ store }: TableView, { files, manifests }: Batch): Promise<boolean> {
+  const locations = [...manifests.map((one) => one.manifest_path), ...files.map((one) => one.file_path)];
+  try {
+    for (const location of locations) await store.read(location, { start: 0, end: 1 });
+    return false;
+  } catch (error) {
+    if (error instanceof FileMissing) return true;
+    throw error;
   }
 }
