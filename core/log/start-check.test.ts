@@ -141,3 +141,20 @@ test.each([null, ".log", ".snapshot"])(
     );
   },
 );
+
+test.each([
+  [8, {}, compact, true],
+  [8, {}, {}, false],
+  [8, { cleanedOffset: 16 }, compact, false],
+  [8, { hadCleanShutdown: true }, compact, false],
+  [7, {}, compact, false],
+  [1000, {}, compact, false],
+])("unsynced indexes at %i, with %j and %j, get an empty segment: %s", async (offset, options, config, isAdded) => {
+  const replica = await TestReplica.filled();
+  const state = replica.log.forCleaner;
+  replica.log.updateConfig({ ...replica.config, ...config });
+  state.segments = state.segments.toSpliced(1, 1);
+  const names = [".index", ".timeindex"].map((suffix) => offsetFileName(offset, suffix));
+  expect(checkOf(replica, options, names, names).suspects.size).toBe(0);
+  expect(basesOf(state.segments).includes(offset)).toBe(isAdded);
+});

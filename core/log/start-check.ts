@@ -258,6 +258,12 @@ export class StartCheck {
       .map((name) => fileNameOffset(name)!)
       .filter((offset) => this.has(offset, fileSuffix.timeIndex) && !this.isBeingDeleted(offset));
     this.noteShortened(lost.filter((offset) => offset < upTo && upTo > logStartOffset && isUncovered(offset)));
+    if (!config.cleanupPolicy.compact || this.options.hadCleanShutdown) return;
+    // A power failure explains the loss of a later segment, but its gap must not pass for compaction's. In an empty
+    // file beside these indexes, recovery sees the loss, and truncates the log there.
+    const isUnsynced = (offset: Offset): boolean =>
+      offset >= Math.max(upTo, from) && offset < segments.at(-1)!.baseOffset;
+    for (const offset of lost.filter(isUnsynced).filter(isUncovered)) this.segmentAt(offset);
   }
 
   /** Compaction outdates an inventory, but replaces a segment together with its indexes. Reads only the last headers. */
