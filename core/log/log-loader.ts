@@ -374,14 +374,11 @@ export class LogLoader {
 
   /**
    * Whether the segment's end is missing, as after a power failure: its last batch then ends before `end`, where the next segment begins. Compaction leaves
-   * such gaps too, so the answer is false for every log that is compacted or may have been compacted in the past. The metadata log is never compacted
-   * (`isGapless`).
+   * such gaps too, so in a log that may have been compacted only a missing file counts. The metadata log is never compacted (`isGapless`).
    */
   private isGapBefore(segment: Segment, end: number): boolean {
-    const { options, state } = this;
-    const mayBeCompacted = options.recoveryPoint === 0 || state.config.cleanupPolicy.compact;
     if (segment.holes.at(-1)?.endOffset === end) return false;
-    if (mayBeCompacted && options.isGapless !== true) return false;
+    if (this.check.mayBeCompacted) return this.check.lostUnsynced.has(segment);
     return end !== Number.POSITIVE_INFINITY && segment.readNextOffset() < end;
   }
 

@@ -3,7 +3,7 @@ import { fileOf, pairBytes, TestReplica } from "@blumfeld/testing/support/log/da
 import { batchOf } from "@blumfeld/testing/support/log/fixtures.ts";
 import { expect, test } from "vitest";
 import type { Offset } from "../model/index.ts";
-import { offsetFileName } from "./files/file-names.ts";
+import { directoryFile, offsetFileName } from "./files/file-names.ts";
 import { runningInventory, stoppedInventory } from "./health/log-inventory.ts";
 import { readAsync } from "./segment/segment-reader.ts";
 import { StartCheck } from "./start-check.ts";
@@ -144,7 +144,7 @@ test.each([null, ".log", ".snapshot"])(
 
 test.each([
   [8, {}, compact, true],
-  [8, {}, {}, false],
+  [8, {}, {}, true],
   [8, { cleanedOffset: 16 }, compact, false],
   [8, { hadCleanShutdown: true }, compact, false],
   [7, {}, compact, false],
@@ -157,4 +157,23 @@ test.each([
   const names = [".index", ".timeindex"].map((suffix) => offsetFileName(offset, suffix));
   expect(checkOf(replica, options, names, names).suspects.size).toBe(0);
   expect(basesOf(state.segments).includes(offset)).toBe(isAdded);
+});
+
+test.each([
+  [compact, "whole"],
+  [compact, "empty"],
+  [{}, "whole"],
+  [{}, "empty"],
+])("a log with %j ends before a lost unsynced segment whose indexes are %s", async (config, indexes) => {
+  const replica = await TestReplica.filled(config);
+  const { disk } = replica;
+  await replica.restart("crash", () => {
+    for (const name of [directoryFile.recoveryPoints, directoryFile.highWatermarks])
+      disk.writeFileAtomic(`/one/${name}`, Buffer.from("0\n0\n"));
+    disk.removeFile(fileOf(8));
+    if (indexes === "empty")
+      for (const suffix of [".index", ".timeindex"]) disk.writeFileAtomic(fileOf(8, suffix), Buffer.alloc(0));
+  });
+  expect(replica.log.logEndOffset).toBe(8);
+  expect(replica.ranges).toEqual([]);
 });

@@ -43,6 +43,8 @@ export class StartCheck {
   readonly misindexed: Segment[] = [];
   /** Segments whose transaction index has shrunk, by damage or by compaction. */
   readonly shortIndexed: ReadonlySet<Segment> = new Set();
+  /** Empty segments in the place of unsynced ones that are missing. Recovery truncates the log at the first. */
+  readonly lostUnsynced = new Set<Segment>();
   private readonly state: LogState;
   private readonly names: ReadonlySet<string>;
   private readonly shortened = new Set<Segment>();
@@ -78,6 +80,12 @@ export class StartCheck {
   /** The quorum judges the metadata log. */
   private get keepsUnsyncedDamage(): boolean {
     return !this.state.isGapless && this.options.truncatesAtDamage !== true;
+  }
+
+  /** Without a recovery point, the recovery also reads what an earlier cleanup policy has compacted. */
+  get mayBeCompacted(): boolean {
+    const { config, isGapless } = this.state;
+    return !isGapless && (this.options.recoveryPoint === 0 || config.cleanupPolicy.compact);
   }
 
   get syncedOffset(): number {
@@ -258,12 +266,11 @@ export class StartCheck {
       .map((name) => fileNameOffset(name)!)
       .filter((offset) => this.has(offset, fileSuffix.timeIndex) && !this.isBeingDeleted(offset));
     this.noteShortened(lost.filter((offset) => offset < upTo && upTo > logStartOffset && isUncovered(offset)));
-    if (!config.cleanupPolicy.compact || this.options.hadCleanShutdown) return;
-    // A power failure explains the loss of a later segment, but its gap must not pass for compaction's. In an empty
-    // file beside these indexes, recovery sees the loss, and truncates the log there.
+    if (this.options.hadCleanShutdown || !this.mayBeCompacted) return;
+    // A power failure explains the loss of a later segment, but its gap must not pass for compaction's.
     const isUnsynced = (offset: Offset): boolean =>
       offset >= Math.max(upTo, from) && offset < segments.at(-1)!.baseOffset;
-    for (const offset of lost.filter(isUnsynced).filter(isUncovered)) this.segmentAt(offset);
+    for (const offset of lost.filter(isUnsynced).filter(isUncovered)) this.lostUnsynced.add(this.segmentAt(offset));
   }
 
   /** Compaction outdates an inventory, but replaces a segment together with its indexes. Reads only the last headers. */
