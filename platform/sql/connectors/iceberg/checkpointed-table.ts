@@ -99,7 +99,8 @@ export class CheckpointedTable {
       throw new TableProblem(
         `the table ${name} was copied from another cluster without ${stray.file_path}, which the job's checkpoint has yet to commit; restore another moment, or write into a new table`,
       );
-    this.#batches.push(...pending);
+    // The run before may have committed them, and another engine may have removed their files since.
+    this.#batches.push(...pending.map((batch) => ({ ...batch, isInDoubt: true })));
     await this.commit();
   }
 
@@ -144,7 +145,7 @@ export class CheckpointedTable {
     for (const batch of this.#batches.splice(0)) {
       if (!(await this.#writer!.commit(batch)))
         throw new TableProblem(
-          `another run of this job writes the table ${this.#writer!.table.view.use.name}, or it was rolled back`,
+          `another run of this job writes the table ${this.#writer!.table.view.use.name}, or it was rolled back, or the files of this commit were removed; stop the other run, or write into a new table`,
         );
       void this.#maintenance?.run();
     }
