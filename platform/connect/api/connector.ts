@@ -199,6 +199,8 @@ export interface SourceTask {
    * the task has stored a notice of the loss, and the worker then goes on without the record.
    */
   skipOversized?(record: SourceRecord, oversize: Oversize): Promise<boolean>;
+  /** For change data capture: whether `offset` lies before the offset of a `SentMark`, in the same history. */
+  isBefore?(offset: Position, sent: Position): boolean;
   close?(): Promise<void> | void;
 }
 

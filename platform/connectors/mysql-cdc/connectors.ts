@@ -39,9 +39,10 @@ function changeSource({ connector, history, javaClass, name, settings }: Kind): 
     },
     async startTask({ isDryRun = false, logger, offsets, ownerLogin, settings: values, task, ...context }) {
       const config = withResyncDefaults(context.config);
-      const [{ startChangeTask }, { MysqlReader }] = await Promise.all([
+      const [{ startChangeTask }, { MysqlReader }, { isBefore }] = await Promise.all([
         import("../cdc/task/change-task.ts"),
         import("./reader/change-reader.ts"),
+        import("./reader/server-history.ts"),
       ]);
       const [from] = await offsets([{ server: values.get("topic.prefix") }]);
       const unused = unusedSettings(config, unusedMysqlSettings);
@@ -60,7 +61,7 @@ function changeSource({ connector, history, javaClass, name, settings }: Kind): 
         nowMs: Date.now,
         nowNs: () => startNs + process.hrtime.bigint(),
       });
-      return startChangeTask({ ...context, reader, config, logger, from: from ?? null });
+      return startChangeTask({ ...context, reader, config, logger, from: from ?? null, isBefore });
     },
   });
 }

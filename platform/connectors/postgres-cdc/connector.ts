@@ -21,15 +21,16 @@ const connectorWith = (isSlotTemporary: boolean) =>
     start: () => ({ taskConfigs: () => [{}] }),
     async startTask({ isDryRun = false, logger, offsets, ownerLogin, task, ...context }) {
       const config = withResyncDefaults(context.config);
-      const [{ startChangeTask }, { PostgresReader }] = await Promise.all([
+      const [{ startChangeTask }, { PostgresReader }, { isBefore }] = await Promise.all([
         import("../cdc/task/change-task.ts"),
         import("./reader.ts"),
+        import("./base/history.ts"),
       ]);
       const [from = null] = await offsets([{ server: config["topic.prefix"] }]);
       const unused = unusedSettings(config, unusedPostgresSettings);
       if (Object.keys(unused).length > 0) logger.warn({ settings: unused }, "some settings have no effect here");
       const reader = new PostgresReader({ config, logger, ownerLogin, task, isDryRun, isSlotTemporary });
-      return startChangeTask({ ...context, reader, config, logger, from });
+      return startChangeTask({ ...context, reader, config, logger, from, isBefore });
     },
     capturedTables: async ({ config }) => (await import("./captured-tables.ts")).capturedTables(config),
     traces: async (config, action) => (await import("./source-traces.ts")).sourceTraces(config, action),

@@ -1,7 +1,7 @@
 // What the next task finds if a task is killed at some moment.
 import { VirtualClock } from "@blumfeld/testing/support/mqtt/virtual-clock.ts";
 import { expect, test, vi } from "vitest";
-import type { SourceOffset } from "../../api/connector.ts";
+import { RetriableError, type SourceOffset } from "../../api/connector.ts";
 import type { Position } from "../../api/record.ts";
 import type { ConvertedBatch } from "./delivery.ts";
 import { burstMarksMax, SentMarks, type SentMarksOptions } from "./sent-marks.ts";
@@ -17,11 +17,11 @@ async function lab(first: Position | null) {
   });
   const control = { clock, timers: clock.timersOf({ isAlive: true }), logger: { warn } };
   const options = { control, offsets: { write, newest: async () => [stored] }, timeoutMs: 5000 };
-  async function start() {
+  async function start(task = {}) {
     const marks = new SentMarks(options as unknown as SentMarksOptions);
     const [from] = await marks.newest([partition]);
     const send = (sourceOffset: Position, converted = [{}]) =>
-      marks.beforeSend({ polled: [{ sourceOffset }], converted } as unknown as ConvertedBatch);
+      marks.beforeSend({ polled: [{ sourceOffset }], converted } as unknown as ConvertedBatch, task);
     return { marks, from, send };
   }
   return { ...(await start()), clock, start, warn, write, left: async () => (await start()).marks.inherited };
@@ -79,26 +79,39 @@ test.each([
   expect(await left()).toEqual(expected);
 });
 
-test("a mark needs a stored offset, and a failed write is logged", async () => {
-  const { marks, send, warn, write } = await lab(null);
+test("a mark needs a stored offset, and a failed write holds its batch back", async () => {
+  const { left, marks, send, write } = await lab(null);
   await send({ at: 1 });
   expect(write).not.toHaveBeenCalled();
   await marks.write([{ partition, offset: { at: 1 } }]);
   write.mockRejectedValueOnce(new Error("away"));
+  await expect(send({ at: 2 })).rejects.toThrow(RetriableError);
   await send({ at: 2 });
-  expect(warn).toHaveBeenCalledExactlyOnceWith({ error: "Error: away" }, expect.any(String));
+  expect(await left()).toEqual({ offset: { at: 2 }, isExact: true });
 });
 
-test("a write that hangs holds up the records only until the timeout", async () => {
-  const { clock, send, warn, write } = await lab({});
+test("after a failed write at an interval, a busy task sends only when a mark is stored", async () => {
+  const { clock, left, send, warn, write } = await lab({});
+  for (let at = 0; at <= 99; at++) await send({ at });
+  write.mockRejectedValueOnce(new Error("away")).mockRejectedValueOnce(new Error("still away"));
+  clock.run(1000);
+  await new Promise(setImmediate);
+  expect(warn).toHaveBeenCalledExactlyOnceWith({ error: expect.stringContaining("away") }, expect.any(String));
+  await expect(send({ at: 100 })).rejects.toThrow("still away");
+  await send({ at: 100 });
+  await send({ at: 101 });
+  expect(await left()).toEqual({ offset: { at: 100 }, isExact: false });
+});
+
+test("a write that hangs fails at the timeout", async () => {
+  const { clock, send, write } = await lab({});
   write.mockImplementationOnce(
     (_offsets, signal?: AbortSignal) =>
       new Promise<void>((_, reject) => signal!.addEventListener("abort", () => reject(signal!.reason))),
   );
   const sending = send({ at: 1 });
   clock.run(5000);
-  await sending;
-  expect(warn.mock.calls[0]![0]).toEqual({ error: "Error: not stored within offset.flush.timeout.ms=5000" });
+  await expect(sending).rejects.toThrow("not stored within offset.flush.timeout.ms=5000");
 });
 
 test("an offset without a mark is stored as it is, and settling then writes nothing", async () => {
@@ -117,9 +130,20 @@ test("a later mark does not bring back a removed offset", async () => {
   expect(warn).not.toHaveBeenCalled();
 });
 
-test("records at the stored offset replace an inherited mark", async () => {
+test("records at the stored offset replace an inherited mark if the task cannot order offsets", async () => {
   const { left, send, start } = await lab({ at: 1 });
   await send({ at: 5 });
   await (await start()).send({ at: 1 });
   expect(await left()).toBeNull();
+});
+
+test("an inherited mark outlasts the records and offsets of a replay", async () => {
+  const { left, send, start } = await lab({ at: 1 });
+  await send({ at: 5 });
+  const next = await start({ isBefore: (offset: Position, sent: Position) => Number(offset.at) < Number(sent.at) });
+  await next.send({ at: 3 });
+  await next.marks.write([{ partition, offset: { at: 3 } }]);
+  expect(await left()).toEqual({ offset: { at: 5 }, isExact: true });
+  await next.send({ at: 6 });
+  expect(await left()).toEqual({ offset: { at: 6 }, isExact: true });
 });

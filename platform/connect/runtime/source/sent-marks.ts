@@ -4,7 +4,7 @@
 // A *mark* is stored before its records are sent. A task with too many batches for that stores an inexact mark at
 // intervals, and an exact one when it becomes quiet or ends. The task must have only one source partition.
 import type { TimerHandle } from "@blumfeld/core/base";
-import type { SentMark, SourceOffset } from "../../api/connector.ts";
+import { RetriableError, type SentMark, type SourceOffset, type SourceTask } from "../../api/connector.ts";
 import type { Position } from "../../api/record.ts";
 import type { TaskControl } from "../base/task-control.ts";
 import type { ConnectorOffsets } from "./connector-offsets.ts";
@@ -35,6 +35,7 @@ export class SentMarks {
   /** Runs while batches are sent without marks of their own. */
   #timer: TimerHandle | null = null;
   #hasSentInInterval = false;
+  #hasWriteFailed = false;
   #isClosed = false;
 
   constructor(options: SentMarksOptions) {
@@ -62,16 +63,19 @@ export class SentMarks {
     return this.#options.offsets.write(marked, signal);
   }
 
-  /** Call this before a batch is sent, and wait for it. */
-  async beforeSend({ converted, polled }: ConvertedBatch): Promise<void> {
+  /** Call this before a batch is sent, and wait for it. After a RetriableError, the batch must not be sent yet. */
+  async beforeSend({ converted, polled }: ConvertedBatch, task: Pick<SourceTask, "isBefore">): Promise<void> {
     const offset = polled.at(-1)!.sourceOffset;
     const isOffsetOnly = converted.length === 0;
     // A task that fails because of the inherited mark still stores its state. The next one must find the mark again.
     if (isOffsetOnly && this.#mark === this.inherited && placeOf(offset) === placeOf(this.#stored?.offset ?? {}))
       return;
+    // The topics have everything up to the inherited mark, also while this task sends a part of that again.
+    if (this.#mark !== null && this.#mark === this.inherited && task.isBefore?.(offset, this.#mark.offset)) return;
     this.#mark = { offset, isExact: this.#timer === null };
     if (isOffsetOnly) return;
     this.#hasSentInInterval = true;
+    if (this.#hasWriteFailed) return this.#store();
     if (this.#timer !== null) return;
     const aheadMs = this.#spentUntilMs - this.#options.control.clock.monotonicMs();
     if (aheadMs >= burstMarksMax * this.#intervalMs) this.#beginInterval();
@@ -84,7 +88,7 @@ export class SentMarks {
     this.#timer.cancel();
     this.#timer = null;
     this.#mark = { ...this.#mark!, isExact: true };
-    await this.#store();
+    await this.#storeOrLog();
   }
 
   close(): void {
@@ -98,11 +102,20 @@ export class SentMarks {
     this.#timer = this.#options.control.timers.after(this.#intervalMs, () => {
       if (!this.#hasSentInInterval) return void this.settle();
       this.#beginInterval();
-      void this.#store();
+      void this.#storeOrLog();
     });
   }
 
-  /** Never rejects: as with offsets, a failed write does not hold up the records, and the next one makes up for it. */
+  /** For a write that no batch waits for. If it fails, the stored mark stays inexact, and the next batch repeats it. */
+  async #storeOrLog(): Promise<void> {
+    const { id, logger } = this.#options.control;
+    try {
+      await this.#store();
+    } catch (error) {
+      logger.warn({ ...id, error: String(error) }, "how far the task has sent was not stored");
+    }
+  }
+
   async #store(): Promise<void> {
     if (this.#stored === null || this.#isClosed) return;
     const { control, timeoutMs } = this.#options;
@@ -116,8 +129,10 @@ export class SentMarks {
     );
     try {
       await this.write([this.#stored], late.signal);
-    } catch (error) {
-      control.logger.warn({ ...control.id, error: String(error) }, "how far the task has sent was not stored");
+      this.#hasWriteFailed = false;
+    } catch (cause) {
+      this.#hasWriteFailed = true;
+      throw new RetriableError(`no changes are sent until the offsets topic can be written: ${cause}`, { cause });
     } finally {
       timer.cancel();
     }

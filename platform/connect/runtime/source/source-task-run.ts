@@ -81,15 +81,27 @@ export class SourceTaskRun {
     counts.onBatch(polled.length, tookMs);
     const batch = await this.#convert(polled);
     if (batch === null) return;
+    if (marks !== null && !(await this.#mark(marks, batch))) return;
     retrier.succeeded();
     counts.written += batch.converted.length;
-    if (marks !== null) await marks.beforeSend(batch);
     const room = delivery.send(batch);
     this.#proofs.onSent();
     this.#proofs.onPolled(task);
     counts.evidence.onTotals(counts.read, counts.errors.recordsSkipped);
     await counts.dropNotice?.update(counts.evidence.droppedInBulk);
     if (room !== null) await room;
+  }
+
+  /** Waits until the batch may be sent. Resolves with false if the task has to end first. */
+  async #mark(marks: SentMarks, batch: ConvertedBatch): Promise<boolean> {
+    for (;;) {
+      try {
+        await marks.beforeSend(batch, this.#parts.task);
+        return true;
+      } catch (error) {
+        if ((await this.#waitAfter(error)) === "end") return false;
+      }
+    }
   }
 
   /**
@@ -152,7 +164,7 @@ export class SourceTaskRun {
     }
   }
 
-  /** Waits if a converter needs a system that is unavailable. Rejects after any other error. */
+  /** Waits if the batch needs a system that is unavailable. Rejects after any other error. */
   async #waitAfter(error: unknown): Promise<"retry" | "end"> {
     const { control, retrier } = this.#parts;
     await sleep(control.timers, retrier.failed(error), control.signal);

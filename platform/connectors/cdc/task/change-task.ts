@@ -60,6 +60,7 @@ export interface ChangeTaskOptions
   readonly reader: ChangeReader;
   readonly config: Config;
   readonly pollIntervalMs?: number;
+  readonly isBefore?: SourceTask["isBefore"];
   /** Gets the notices of the reader. */
   readonly logger?: Logger;
   /** The stored offset after which to continue; null if there is none. */
@@ -135,12 +136,18 @@ class ChangeTask implements SourceTask {
     this.hasEnded = hasReadAll;
     if (this.#failure === null || this.#queue.recordCount > 0) return taken;
     const { error } = this.#failure;
-    if (this.#from !== this.#queue.lastOffset) this.#sent = null;
-    this.#from = this.#queue.lastOffset;
+    const { lastOffset } = this.#queue;
+    const isReplaying = lastOffset !== null && this.#sent !== null && this.isBefore(lastOffset, this.#sent.offset);
+    if (this.#from !== lastOffset && !isReplaying) this.#sent = null;
+    this.#from = lastOffset;
     this.#repeatedSnapshot.onRun(this.#from);
     this.#failure = null;
     this.#run = null;
     throw error;
+  }
+
+  isBefore(offset: Position, sent: Position): boolean {
+    return this.#options.isBefore?.(offset, sent) ?? false;
   }
 
   async skipOversized(record: SourceRecord, oversize: Oversize): Promise<boolean> {

@@ -15,7 +15,7 @@ import { systemClock, systemTimers } from "@blumfeld/host/process";
 import { type Document, Long, type MongoClient, MongoServerError, Timestamp } from "mongodb";
 import { eventBefore, type TokenBatch } from "./earlier-event.ts";
 import { mongoFailureClass } from "./failure-class.ts";
-import { clusterTimeOf, isEventToken, isInOplog, lastEventField } from "./history-check.ts";
+import { clusterTimeOf, isEarlierToken, isEventToken, isInOplog, lastEventField } from "./history-check.ts";
 import { batchesPerMark, OplogMarks } from "./oplog-marks.ts";
 import { RawBson, rawOf } from "./raw-document.ts";
 
@@ -230,7 +230,7 @@ export class ChangeStreamFollower implements SourceTask {
   async #isInHistory(): Promise<boolean> {
     if (!(await this.#hasToken(this.#token, this.#eventToken))) return false;
     const { sentToken, token } = this.#plan;
-    if (!sentToken || this.#token !== token) return true;
+    if (!sentToken || (this.#token !== token && !isEarlierToken(this.#token, sentToken))) return true;
     return this.#hasToken(sentToken, isEventToken(sentToken) ? sentToken : null);
   }
 
@@ -238,12 +238,20 @@ export class ChangeStreamFollower implements SourceTask {
     const time = clusterTimeOf(token ?? "");
     // A source that only copies never moves its token, which therefore falls out of the oplog.
     if (time === null || !this.#plan.isStreaming) return true;
-    return (await isInOplog(this.#client, time)) ?? this.#hasEvent(eventToken);
+    const isFound = (await isInOplog(this.#client, time)) ?? (await this.#hasEvent(eventToken));
+    // This is no notice, because an ordinary restart looks the same.
+    if (isFound === null)
+      this.#logger.warn(
+        {},
+        "the oplog cannot be read and has no change that the connector knows, so a restore would not be noticed; give the user the role read on local, or run blum verify after a restore",
+      );
+    return isFound ?? true;
   }
 
-  async #hasEvent(eventToken: string | null): Promise<boolean> {
+  /** Null if that cannot be found out. */
+  async #hasEvent(eventToken: string | null): Promise<boolean | null> {
     const time = clusterTimeOf(eventToken ?? "");
-    if (time === null) return true;
+    if (time === null) return null;
     try {
       for await (const { events, reached } of this.#tokensFrom(time, this.#plan.awaitMs)) {
         if (events.length > 0) return clusterTimeOf(events[0]!) === time;
@@ -253,7 +261,7 @@ export class ChangeStreamFollower implements SourceTask {
       // The event is older than the oplog, which says nothing about the later position.
       if (!isPositionLost(error)) throw error;
     }
-    return true;
+    return null;
   }
 
   /** Yields the tokens of all events in the scope from a cluster time on. */

@@ -5,7 +5,7 @@ import { type Document, Long, Timestamp } from "mongodb";
 import { expect, test } from "vitest";
 import { mongodbCdc } from "../index.ts";
 import { MongodbDouble } from "../test-support/mongodb-double.ts";
-import { lastEventField } from "./history-check.ts";
+import { isEarlierToken, lastEventField } from "./history-check.ts";
 
 const tokenAt = (second: number): string => `820000000${second}00000001`;
 const eventAt = (second: number): string => `${tokenAt(second)}2B042C0100`;
@@ -93,4 +93,10 @@ test("the deployment must also have what a killed task has sent beyond the offse
   const sent = { offset: { resume_token: eventAt(7) }, isExact: true };
   expect(await outcome(searched(batch(7)), {}, {}, sent)).toContain("continues");
   expect(await outcome(searched(batch(8)), {}, {}, sent)).toContain(lost);
+});
+
+test("tokens are ordered by their times", () => {
+  const tokens = [tokenAt(4), eventAt(5), tokenAt(6), null];
+  expect(tokens.map((token) => isEarlierToken(token, tokenAt(5)))).toEqual([true, false, false, false]);
+  expect(isEarlierToken(tokenAt(5), null)).toBe(false);
 });

@@ -12,6 +12,12 @@ export function clusterTimeOf(token: string): bigint | null {
   return digits === undefined ? null : BigInt(`0x${digits}`);
 }
 
+/** False also if one of the tokens has no time. */
+export function isEarlierToken(token: string | null, other: string | null): boolean {
+  const time = clusterTimeOf(token ?? "");
+  return time !== null && time < (clusterTimeOf(other ?? "") ?? 0n);
+}
+
 /** After its time, a token has its version and its type, which is 128 for an event. */
 export const isEventToken = (token: string): boolean => /^82.{16}2B0[24]2C0100/i.test(token);
 

@@ -1,13 +1,14 @@
 // Starts the task of Debezium's MongoDB connector.
 
-import type { SourceTask, SourceTaskContext } from "@blumfeld/connect";
+import type { Position, SourceTask, SourceTaskContext } from "@blumfeld/connect";
 import { assert } from "@blumfeld/core/base";
 import { MongoClient } from "mongodb";
 import { startChangeTask } from "../../cdc/task/change-task.ts";
+import { isEarlierToken } from "../base/history-check.ts";
 import { batchesPerMark } from "../base/oplog-marks.ts";
 import { uriParts } from "../base/settings.ts";
 import { MongodbReader } from "./reader.ts";
-import { DocumentRecords } from "./records.ts";
+import { DocumentRecords, tokenOf } from "./records.ts";
 import { type cdcSettings, cdcUri } from "./settings.ts";
 
 type Context = SourceTaskContext<typeof cdcSettings>;
@@ -44,5 +45,6 @@ export async function startCdcTask(context: Context): Promise<SourceTask> {
   const [from = null] = await context.offsets([records.partition]);
   const reader = new MongodbReader(context, records, () => clientOf(context));
   const pollIntervalMs = batchesPerMark * (context.settings.get("cursor.max.await.time.ms") ?? 0);
-  return startChangeTask({ ...context, from, reader, pollIntervalMs });
+  const isBefore = (offset: Position, sent: Position): boolean => isEarlierToken(tokenOf(offset), tokenOf(sent));
+  return startChangeTask({ ...context, from, reader, pollIntervalMs, isBefore });
 }

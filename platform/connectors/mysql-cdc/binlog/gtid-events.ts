@@ -64,22 +64,23 @@ export function readTaggedGtidEvent(reader: LittleEndianReader): GtidEvent {
   let uuid = "";
   let tag = "";
   let number = 0n;
-  let committedMicros: number | null = null;
+  const times: { committedMicros: number | null; originalMicros?: number } = { committedMicros: null };
   while (reader.rest > 0) {
     const field = Number(readNumber(reader));
     if (field === taggedFields.uuid) {
       for (let index = 0; index < 16; index++) uuid += readNumber(reader).toString(16).padStart(2, "0");
     } else if (field === taggedFields.number) number = readSignedNumber(reader);
     else if (field === taggedFields.tag) tag = reader.utf8(Number(readNumber(reader)));
-    else if (field === taggedFields.committed) committedMicros = Number(readNumber(reader));
-    else if (field > taggedFields.committed) break;
+    else if (field === taggedFields.committed) times.committedMicros = Number(readNumber(reader));
+    else if (field === taggedFields.original) times.originalMicros = Number(readNumber(reader));
+    else if (field > taggedFields.original) break;
     else readNumber(reader);
   }
   const gtid = `${uuidText(uuid)}:${tag === "" ? "" : `${tag}:`}${number}`;
-  return { kind: "gtid", gtid, committedMicros, isStandalone: false };
+  return { kind: "gtid", gtid, ...times, isStandalone: false };
 }
 
-const taggedFields = { uuid: 1, number: 2, tag: 3, committed: 6 } as const;
+const taggedFields = { uuid: 1, number: 2, tag: 3, committed: 6, original: 7 } as const;
 
 function readNumber(reader: LittleEndianReader): bigint {
   const first = reader.uint8();

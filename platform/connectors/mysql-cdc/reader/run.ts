@@ -110,6 +110,12 @@ export class Run {
     const log = serverLog(this.#sessions, facts);
     const sources = GtidSources.of(this.#options.config);
     const fork = (await forkOf(log, from, sources)) ?? (sent ? await forkOf(log, sent.offset, sources) : null);
+    const former = originOf(from)?.server ?? serverName(facts);
+    if (fork === null && facts.isMariadb && former !== serverName(facts))
+      this.#options.logger.warn(
+        { former, server: serverName(facts) },
+        "this is another MariaDB server, and only its GTIDs can be checked; if the former one was restored, run blum verify",
+      );
     const origin = sent?.isExact === false ? originOf(sent.offset) : null;
     if (fork !== null || origin === null || origin.server === serverName(facts)) return fork;
     if (resyncs.isAutomatic) return uncheckedFailover;

@@ -7,7 +7,7 @@ import { checksumOf, originField, originOf, originText } from "../position/log-o
 import { readOffset } from "../position/log-position.ts";
 import { ConnectionLost, ServerError } from "../protocol/errors.ts";
 import { mariadbFacts } from "../test-support/statements.ts";
-import { forkOf, originAt, type ServerLog } from "./server-history.ts";
+import { forkOf, isBefore, originAt, type ServerLog } from "./server-history.ts";
 
 const uuid = "be11a057-ff88-11f1-a160-02fc00000001";
 const original = { name: "1", file: "bin.2", bytes: 900, creation: "1@50", executed: 8, removed: 0 };
@@ -119,4 +119,31 @@ test("of the server's errors, only the refusal to read at the last event shows a
 
 test("an event that ends where the last one begins does not count as that one", async () => {
   expect(await forkWith(uuid, eventOf("ours", 869))).toContain("is not the one");
+});
+
+const place = { server: "1", epoch: 0, file: "bin.2", creation: "1@50", end: 900, gtid: null };
+
+test.each([
+  ["ours", null],
+  ["theirs", expect.stringContaining("is not the one")],
+])("the last event is also checked beyond 4 GiB: %s", async (content, expected) => {
+  const end = 2 ** 32 + 900;
+  const lastEvent = { bytes: 31, checksum: checksumOf(eventOf("ours")), committedMicros: 0 };
+  const log: ServerLog = {
+    ...logOf(false, { bytes: end }),
+    async *eventsFrom() {
+      yield* [eventOf("early"), eventOf("ours", 2 ** 32 - 1), eventOf(content)];
+    },
+  };
+  const offset = { file: "bin.2", pos: end, [originField]: originText({ ...place, end, lastEvent }) };
+  expect(await forkOf(log, offset, null)).toEqual(expected);
+});
+
+test("offsets are ordered by their origins, and only within an epoch", () => {
+  const at = (changed: Partial<typeof place>) => ({ [originField]: originText({ ...place, ...changed }) });
+  const sent = at({});
+  for (const offset of [at({ end: 899 }), at({ file: "bin.1", end: 999 })]) expect(isBefore(offset, sent)).toBe(true);
+  for (const offset of [sent, at({ file: "bin.10", end: 4 }), at({ epoch: 1, end: 4 }), {}])
+    expect(isBefore(offset, sent)).toBe(false);
+  expect(isBefore(sent, {})).toBe(false);
 });

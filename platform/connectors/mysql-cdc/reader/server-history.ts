@@ -55,6 +55,14 @@ export async function originAt(
   });
 }
 
+/** Whether `offset` needs less of the same binlog than `sent` does. Another server or history has another epoch. */
+export function isBefore(offset: Position, sent: Position): boolean {
+  const origin = originOf(offset);
+  const sentOrigin = originOf(sent);
+  if (origin === null || origin.epoch !== sentOrigin?.epoch) return false;
+  return (compareFiles(origin.file, sentOrigin.file) || origin.end - sentOrigin.end) < 0;
+}
+
 /**
  * Says why the offset is not in the server's history. Null if it is, or if the server has only removed old files, which
  * it reports by itself.
@@ -92,8 +100,14 @@ async function differenceOf(log: ServerLog, origin: LogOrigin, files: (string | 
 }
 
 async function hasLastEvent(log: ServerLog, { end, file, lastEvent }: LogOrigin): Promise<boolean> {
-  if (lastEvent === undefined || end > requestPositionMax) return true;
+  if (lastEvent === undefined) return true;
   const position = end - lastEvent.bytes;
+  if (end > requestPositionMax) {
+    // The server may send the file from its beginning, and an event has only the low 32 bits of its position.
+    const isLast = (event: BinlogEvent): boolean =>
+      event.header.endPosition === end % 2 ** 32 && checksumOf(event) === lastEvent.checksum;
+    return (await findEvent(log, { file, pos: position }, isLast)) !== null;
+  }
   // The server first sends the events that describe the file.
   const event = await findEvent(log, { file, pos: position }, ({ header }) => header.endPosition > position);
   return event !== null && checksumOf(event) === lastEvent.checksum;

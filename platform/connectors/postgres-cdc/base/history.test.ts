@@ -3,6 +3,7 @@ import {
   FollowedHistory,
   forkOf,
   type History,
+  isBefore,
   isCatchingUp,
   parseSwitchLsns,
   reachedLsn,
@@ -87,4 +88,15 @@ test.each([
 
 test("an offset without a commit needs no replay", () => {
   expect(new ReplayCheck({ lsn: 150n, timeUs: null }, 150n, 50n).verdict).toBe("same");
+});
+
+test("offsets are ordered by their commits, and only within an epoch", () => {
+  const at = (lsn: number, commit: number, epoch = 0) => ({
+    lsn,
+    "blumfeld.history": `7 1 primary ${epoch} a ${commit} 5`,
+  });
+  const sent = at(10, 50);
+  for (const offset of [at(20, 30), { lsn: 20 }]) expect(isBefore(offset, sent)).toBe(true);
+  for (const offset of [sent, at(5, 60), at(20, 30, 1), {}]) expect(isBefore(offset, sent)).toBe(false);
+  expect(isBefore(sent, { lsn: 99 })).toBe(false);
 });

@@ -2,7 +2,7 @@
 // for other commits. Does no I/O.
 import type { Position } from "@blumfeld/connect";
 import { lsnText, parseLsn } from "./lsn.ts";
-import type { StoredPosition } from "./position.ts";
+import { readPosition, type StoredPosition } from "./position.ts";
 
 const offsetField = "blumfeld.history";
 
@@ -93,6 +93,15 @@ export function parseSwitchLsns(content: string): Map<number, bigint> {
 export function reachedLsn({ commitLsn, lsn }: StoredPosition, history: History | null = null): bigint {
   const afterCommit = history === null || history.lastCommit.timeUs === null ? 0n : history.lastCommit.lsn + 1n;
   return [commitLsn ?? 0n, afterCommit].reduce((max, each) => (each > max ? each : max), lsn);
+}
+
+/** Whether `offset` needs less of the same log than `sent` does. */
+export function isBefore(offset: Position, sent: Position): boolean {
+  const history = readHistory(offset);
+  const sentHistory = readHistory(sent);
+  if (sentHistory === null || (history?.epoch ?? 0) !== sentHistory.epoch) return false;
+  const position = readPosition(offset);
+  return position !== null && reachedLsn(position, history) < reachedLsn(readPosition(sent)!, sentHistory);
 }
 
 /** Whether the server is a standby that may yet receive the log up to `lsn`. */
