@@ -18,7 +18,6 @@ import {
   type DatabasePlan,
   databaseConnectors,
   databaseOf,
-  type PlannedConnector,
   slotOf,
   sourceNameOf,
   waysOf,
@@ -29,6 +28,7 @@ import { withFormerOfDatabase } from "./former-options.ts";
 import { refuseFormerRows } from "./former-rows.ts";
 import { catalogOf, catalogUrl } from "./lake-flags.ts";
 import { refuseUnlessPrimary } from "./primary-only.ts";
+import { type ConnectorInfo, deleteIfStandIn } from "./stand-in-source.ts";
 
 export interface AddDatabaseFlags extends AddFlags {
   readonly database?: string;
@@ -160,10 +160,7 @@ async function create(io: CliIo, flags: AddDatabaseFlags, plan: DatabasePlan, ta
   const { name } = plan;
   const catalog = await catalogOf(io, flags);
   const worker = await clientOf(io, flags);
-  const existing = (await worker.call("GET", "/connectors?expand=info")) as Record<
-    string,
-    { info: { config: PlannedConnector["config"] } }
-  >;
+  const existing = (await worker.call("GET", "/connectors?expand=info")) as Record<string, { info: ConnectorInfo }>;
   const connectors = databaseConnectors({ ...plan, formerSource: existing[sourceNameOf(name)]?.info.config });
   const source = connectors[0]!;
   for (const [other, { info }] of Object.entries(existing)) {
@@ -180,7 +177,9 @@ async function create(io: CliIo, flags: AddDatabaseFlags, plan: DatabasePlan, ta
   );
   await refuseTaken(catalog, ways, others);
   await withAdmin(io, flags, (admin) => refuseCompacted(admin, ways));
-  if (!Object.hasOwn(existing, source.name)) await refuseFormerRows(catalog, worker, { name, source, ways });
+  const present = existing[source.name]?.info;
+  const isNew = present === undefined || (await deleteIfStandIn(worker, present));
+  if (isNew) await refuseFormerRows(catalog, worker, { name, source, ways });
   // A deleted sink leaves its offsets, at which new tables would begin.
   const groups = connectors
     .slice(1)

@@ -1,5 +1,6 @@
 // Decides what stays of a connector's configuration when `blum lake add` is run again. An option that somebody has set
 // must not vanish because the next person does not repeat it: it may be what keeps a column out of the lake.
+import { standInMark } from "./stand-in-source.ts";
 
 type Config = Readonly<Record<string, string>>;
 
@@ -19,7 +20,7 @@ const without = (config: Config, isLeftOut: (name: string) => boolean): Config =
 export function withFormerOfDatabase(planned: Config, former: Config, given: Config): Config {
   const isOfRun = (name: string): boolean =>
     (ofDatabaseRun.test(name) && name in planned) || ofUnpublished.test(former[name]!);
-  const kept = without(former, (name) => name in given || isOfRun(name));
+  const kept = without(former, (name) => name in given || name === standInMark || isOfRun(name));
   const all = { ...planned, ...kept };
   // A connector takes only one of the two lists, and an earlier run may have named the tables.
   const isNeedless = (name: string): boolean => Boolean(all["table.include.list"]) && ofUnpublished.test(all[name]!);

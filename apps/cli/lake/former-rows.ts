@@ -7,6 +7,7 @@ import { CliFailure } from "@blumfeld/terminal/failure";
 import { plainText } from "@blumfeld/terminal/plain-text";
 import type { PlannedConnector, TableWay } from "./database-connectors.ts";
 import { databaseSetup } from "./removal-plan.ts";
+import { createStandIn } from "./stand-in-source.ts";
 
 interface NewSource {
   /** The `--name` of the database. */
@@ -43,7 +44,7 @@ export async function refuseFormerRows(
 
 /** A source that was merely deleted continues at its offsets. A worker shows them only while the connector exists. */
 async function hasOffsets(worker: ConnectClient, { config, name }: PlannedConnector): Promise<boolean> {
-  await worker.call("POST", "/connectors", { name, config, initial_state: "STOPPED" });
+  await createStandIn(worker, name, config);
   try {
     const { offsets } = (await worker.call("GET", `${pathOf(name)}/offsets`)) as { offsets: readonly unknown[] };
     return offsets.length > 0;

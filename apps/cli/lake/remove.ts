@@ -24,6 +24,7 @@ import {
   type Setup,
   setupNamed,
 } from "./removal-plan.ts";
+import { createStandIn } from "./stand-in-source.ts";
 
 export type RemoveFlags = LakeFlags & PlanFlags & DatabaseFlags & { readonly keepTables?: boolean };
 
@@ -159,7 +160,7 @@ async function deleteOffsets(
 ) {
   const isGone = !plan.connectors.includes(name);
   if (isGone && config === null) return;
-  if (isGone) await worker.call("POST", "/connectors", { name, config, initial_state: "STOPPED" });
+  if (isGone) await createStandIn(worker, name, config!);
   await worker.call("DELETE", `${pathOf(name)}/offsets`);
   done.push(`removed the offsets of ${name}`);
   if (isGone) await worker.call("DELETE", pathOf(name));

@@ -216,6 +216,7 @@ test("blum lake remove shows what it would take away, and then leaves nothing", 
 
 test("a database that was away is cleaned up later", async () => {
   await add();
+  const config = (await connect.call("GET", `${source}/config`)) as Record<string, string>;
   await untilEqual(23, ["shop.purchases"]);
   expect(await resyncCount()).toBe(0);
   await database.kill();
@@ -226,6 +227,11 @@ test("a database that was away is cleaned up later", async () => {
   const removal = await blum("lake", "remove", "shop", "--yes", "--skip-database", "--keep-tables");
   expect(removal.out).toContain("--database URL");
   await database.start();
+  expect((await blum("lake", "add", "--database", url, "--name", "shop")).error).toContain("from an earlier copy");
+  expect(await connect.connectors()).toEqual([]);
+  // A command that is killed during that check leaves this connector.
+  const standIn = { ...config, "lake.stand-in": "true" };
+  await connect.call("POST", "/connectors", { name: "lake-shop-source", config: standIn, initial_state: "STOPPED" });
   expect((await blum("lake", "add", "--database", url, "--name", "shop")).error).toContain("from an earlier copy");
   expect(await connect.connectors()).toEqual([]);
   expect(await blum("lake", "remove", "shop", "--yes", "--database", url)).toMatchObject({ code: 0, error: "" });
