@@ -245,8 +245,10 @@ export class PostgresReader implements ChangeReader {
     const rules = new ColumnRules(config);
     const onLoss = (table: TableId, column: string, text: string): void => {
       const name = `${tableText(table)}.${column}`;
+      const about = `values of ${column}`;
       if (choice.has(table) && rules.includes(table, column))
-        run.notices.setUntilRead(tableText(table), `values of ${column}`, `The column ${name} ${text}`);
+        run.notices.setUntilRead(tableText(table), about, `The column ${name} ${text}`);
+      else run.notices.repair(tableText(table), "rows", about);
     };
     const running: Running = {
       ...run,

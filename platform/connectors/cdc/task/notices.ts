@@ -57,9 +57,11 @@ export class Notices {
     this.#text = shown.length === 0 ? null : shown.join("\n");
   }
 
-  /** Reports a condition of values that were sent. A reading of the table ends it, and finds it again if it holds. */
+  /** Reports that values were replaced or omitted. A reading of the table ends that loss, and may find it again. */
   setUntilRead(table: string, about: string, text: string): void {
-    this.set(prefixOf(table, "rows") + about, text, [table]);
+    // The text may differ from row to row, and each new one would be another write to the board.
+    if (this.#bySubject.has(prefixOf(table, "rows") + about)) return;
+    this.lose({ table, about, needs: "rows", kind: "doubtful", text });
   }
 
   /** Reports a loss. The task stores it before it gives the worker another record. */
