@@ -3,6 +3,7 @@
 import { type Config, RetriableError, type SinkRecord, type TopicPartition } from "@blumfeld/connect";
 import type { CopyFault } from "../base/copy-notices.ts";
 import { type CopyContext, CopyWatch, type TableChange } from "../base/copy-watch.ts";
+import { unlessFullHarms } from "../base/full-identity.ts";
 import { afterTruncate, isNewTruncate, type LastTruncate } from "../base/last-truncate.ts";
 import { memberOf } from "../base/log-position.ts";
 import { announcesEnd, selectsRows } from "../base/resync-end.ts";
@@ -81,7 +82,7 @@ export class SearchFollower {
       "refused",
       change,
       () =>
-        `Documents in the copy of ${change.table} have a placeholder in ${field}, because the database's log lacks the large values that an update does not change. Set REPLICA IDENTITY FULL on the table.`,
+        `Documents in the copy of ${change.table} have a placeholder in ${field}, because the database's log lacks the large values that an update does not change. Set REPLICA IDENTITY FULL on the table, ${unlessFullHarms}.`,
     );
   }
 

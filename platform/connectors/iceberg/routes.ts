@@ -1,5 +1,6 @@
 // Chooses the tables of a record.
 import { DataError, javaRegExp, type SinkRecord } from "@blumfeld/connect";
+import { unlessFullHarms } from "../base/full-identity.ts";
 import { isEnvelope, valueAt } from "./records/change.ts";
 import { isKeyed, isTableName, tableOption } from "./settings.ts";
 import type { Context } from "./table-sink.ts";
@@ -53,6 +54,6 @@ function requireSameTable(value: unknown, field: string, table: string): void {
   const oldField = field.replace(/^after\./, "before.");
   if (String(valueAt(value, oldField)).toLowerCase() === table) return;
   throw new DataError(
-    `${oldField} does not name the table ${table}, so the row may be left in another; list the tables in iceberg.tables, or give the source's table REPLICA IDENTITY FULL if its rows never move`,
+    `${oldField} does not name the table ${table}, so the row may be left in another; list the tables in iceberg.tables, or give the source's table REPLICA IDENTITY FULL if its rows never move, ${unlessFullHarms}`,
   );
 }

@@ -29,6 +29,7 @@ import {
   type Type,
   unchanged,
 } from "@blumfeld/iceberg";
+import { unlessFullHarms } from "../base/full-identity.ts";
 import { resyncIdOf } from "../base/log-position.ts";
 import { ColumnRetyper, type RetypedTable } from "./column-retyper.ts";
 import { FallbackNotice } from "./fallback-notice.ts";
@@ -558,7 +559,7 @@ export class TableSink {
       const hasFormer = await writer.hasFormer(row);
       if (!hasFormer)
         throw new DataError(
-          `the field ${fields[row.indexOf(unchanged)]!.name} stands for an unchanged value, and the table has no former row; take a snapshot, or set REPLICA IDENTITY FULL`,
+          `the field ${fields[row.indexOf(unchanged)]!.name} stands for an unchanged value, and the table has no former row; take a snapshot, or set REPLICA IDENTITY FULL on the source's table, ${unlessFullHarms}`,
         );
       writer.add(row);
     }

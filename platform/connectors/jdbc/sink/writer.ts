@@ -2,6 +2,7 @@
 // instead. This shows which records are refused, and the others are still written.
 import type { SinkRecord } from "@blumfeld/connect";
 import type { TimeZone } from "@blumfeld/core/java";
+import { unlessFullHarms } from "../../base/full-identity.ts";
 import { plainTable } from "../base/table-name.ts";
 import { type Column, DatabaseError, type Dialect, type Session } from "../dialect/dialect.ts";
 import { type Cell, RecordRefused, type Row } from "./row.ts";
@@ -241,7 +242,7 @@ async function runAll(session: Session, statements: readonly Statement[]): Promi
 
 function unavailable(field: string | null, reason: string): RecordRefused {
   return new RecordRefused(
-    `${field === null ? "a field" : `the field ${field}`} has the placeholder for a value that change data capture could not send, and ${reason}; set REPLICA IDENTITY FULL on the source's table`,
+    `${field === null ? "a field" : `the field ${field}`} has the placeholder for a value that change data capture could not send, and ${reason}; set REPLICA IDENTITY FULL on the source's table, ${unlessFullHarms}`,
   );
 }
 

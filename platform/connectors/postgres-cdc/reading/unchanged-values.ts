@@ -5,6 +5,7 @@
 import { RetriableError } from "@blumfeld/connect";
 import { sleep } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
+import { unlessFullHarms } from "../../base/full-identity.ts";
 import { tableText, unavailable } from "../../cdc/index.ts";
 import { quoted } from "../base/sql.ts";
 import { VisibleTransactions } from "../base/visible-transactions.ts";
@@ -72,7 +73,7 @@ export class UnchangedValues {
       const reason = `because they are not in the log and cannot be read: ${(error as Error).message}`;
       const text = isGenerated
         ? `A change of ${table} was sent without its generated values in ${names}, ${reason}.`
-        : `An update of ${table} was sent without its large values in ${names}, ${reason}. Set REPLICA IDENTITY FULL on the table.`;
+        : `An update of ${table} was sent without its large values in ${names}, ${reason}. Set REPLICA IDENTITY FULL on the table, ${unlessFullHarms}.`;
       this.#parts.notices.lose({ table, about: "large values", needs: "rows", kind: "missing", text });
     }
   }
