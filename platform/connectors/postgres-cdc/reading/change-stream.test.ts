@@ -5,6 +5,7 @@ import type { Client } from "pg";
 import { expect, test } from "vitest";
 import { ChangeRecords, RecordQueue, readAs, type Table, TableChoice } from "../../cdc/index.ts";
 import { readPosition, snapshotOffset } from "../base/position.ts";
+import type { RelationMessage } from "../replication/pgoutput.ts";
 import { ReplicationStream } from "../replication/replication-stream.ts";
 import { ChangeStream, type ChangeStreamOptions } from "./change-stream.ts";
 import { PostgresSource } from "./source.ts";
@@ -48,7 +49,12 @@ const insert = (...values: readonly string[]): Buffer => message("I", int(1, 4),
  * Gives these messages to a `ChangeStream` that begins at the offset `from`. Each message comes with its place in the write-ahead log. Returns the resulting
  * records as texts, and their offsets.
  */
-async function read(from: Position | null, messages: readonly (readonly [number, Buffer])[], config: Config = {}) {
+async function read(
+  from: Position | null,
+  messages: readonly (readonly [number, Buffer])[],
+  config: Config = {},
+  options: Partial<ChangeStreamOptions> = {},
+) {
   const queue = new RecordQueue({ batchMax: 100, recordsMax: 100, bytesMax: 1e6, batchBytesMax: 1e6 });
   const source = new PostgresSource(config);
   const warnings: string[] = [];
@@ -61,17 +67,19 @@ async function read(from: Position | null, messages: readonly (readonly [number,
     source,
     records,
     catalog: {
-      ofRelation: async ({ columns }: { readonly columns: readonly { readonly name: string }[] }) => ({
+      ofRelation: async ({ columns, namespace }: RelationMessage) => ({
         ...table,
+        id: { ...table.id, namespace },
         columns: columns.map(({ name }) => column(name)),
       }),
     },
     choice: new TableChoice({ config, namespaceWord: "schema", isBuiltIn: () => false }),
-    snapshot: { isRunning: false, onAltered: ({ name }: Table["id"]) => altered.push(name) },
+    snapshot: { isRunning: false, onTruncate() {}, onAltered: ({ name }: Table["id"]) => altered.push(name) },
     commits: { add: () => null },
     logger: { warn: (_: object, line: string) => warnings.push(line) },
     from: readPosition(from),
     onSignal: () => null,
+    ...options,
   } as unknown as ChangeStreamOptions);
   for (const [lsn, bytes] of messages) await changes.onMessage(bytes, 0, BigInt(lsn));
   const taken = await queue.take(0, new AbortController().signal);
@@ -79,7 +87,8 @@ async function read(from: Position | null, messages: readonly (readonly [number,
     const { op, status } = (value ?? {}) as { readonly op?: string; readonly status?: string };
     return `${op ?? status ?? "-"} ${(key as { readonly id: string } | null)?.id ?? "without a key"}`;
   });
-  return { shown, offsets: taken.map(({ sourceOffset }) => sourceOffset), warnings, altered };
+  const topics = taken.map(({ topic }) => topic);
+  return { shown, topics, offsets: taken.map(({ sourceOffset }) => sourceOffset), warnings, altered };
 }
 
 test("a run that has sent only the beginning of a transaction continues with its first change", async () => {
@@ -119,6 +128,7 @@ test("an update deletes no other row if the replica identity is not the key, and
   const removed = await read(null, [...start, [101, removal]], { "topic.prefix": "p" });
   expect(removed.shown).toEqual(["d without a key"]);
   expect(removed.warnings.join()).toContain("REPLICA IDENTITY FULL");
+  expect(removed.warnings.join()).toContain("unpublished generated column");
 });
 
 test("an incremental snapshot is told when the log announces other columns, and not when it repeats the known ones", async () => {
@@ -132,6 +142,57 @@ test("an incremental snapshot is told when the log announces other columns, and 
     ).altered;
   expect(await alteredBy(relation("id"), relation("id"))).toEqual(["people"]);
   expect(await alteredBy(relation("id"), relation("id", ["id", "email", "age"]))).toEqual(["people", "people"]);
+});
+
+test.each([
+  ["an insert", insert("1", "a")],
+  ["a TRUNCATE", message("T", int(1, 4), int(0, 1), int(1, 4))],
+])("%s follows a schema's rename that the log has not announced", async (_, change) => {
+  const messages = [
+    [100, begin(7)],
+    [0, relation("id")],
+    [101, change],
+    [200, begin(8)],
+    [201, change],
+  ] as const;
+  const config = { "topic.prefix": "p", "skipped.operations": "none" };
+  const { topics } = await read(null, messages, config, {
+    laterName: (_relation, announcedXid, xid) => (announcedXid < xid ? { namespace: "hr", name: "people" } : null),
+  });
+  expect(topics).toEqual(["p.public.people", "p.hr.people"]);
+});
+
+test.each(["public", "hr"])("a renamed table has its generated column once, if chosen from %s on", async (first) => {
+  const messages = [
+    [100, begin(7)],
+    [0, relation("id")],
+    [101, insert("1", "a")],
+  ] as const;
+  const rows: unknown[] = [];
+  await read(
+    null,
+    messages,
+    { "topic.prefix": "p" },
+    {
+      laterName: ({ namespace }) => (namespace === "hr" ? null : { namespace: "hr", name: "people" }),
+      completed(announced) {
+        if (![first, "hr"].includes(announced.namespace)) return announced;
+        const columns = [{ name: "g", type: 25, modifier: -1, isIdentity: false }, ...announced.columns];
+        return { ...announced, columns, generated: { places: [0], identity: [1] } };
+      },
+      async fetch(wanted) {
+        wanted.row[0] = "made";
+        rows.push(
+          wanted.relation.columns.map(({ name }) => name),
+          wanted.row,
+        );
+      },
+    },
+  );
+  expect(rows).toEqual([
+    ["g", "id", "email"],
+    ["made", "1", "a"],
+  ]);
 });
 
 test("work that waits for the stream ends with it", async () => {

@@ -253,13 +253,13 @@ export class ChangeStream {
     return queue.add([{ ...ended, sourceOffset: records.place(logOffset(place)) }], recordBytes) ?? seen;
   }
 
-  async #onRelation(announced: MessageOf<"relation">, previousOid: number | null = null): Promise<void> {
+  async #onRelation(announced: CompletedRelation, previousOid: number | null = null): Promise<void> {
     const { catalog, choice, snapshot } = this.#options;
     const { isSkipped = false, xid = 0 } = this.#transaction ?? {};
     if (isSkipped) await this.#options.onEarlierRelation?.(announced);
     else await this.#options.onRelation?.(announced, xid, previousOid);
-    // If only the key is decided anew, the waiting change has its columns already.
-    const isRenewed = this.#relations.get(announced.oid)?.message === announced;
+    // If only the key is decided anew, or a completed table is renamed, the waiting change has its columns already.
+    const isRenewed = announced.generated !== undefined || this.#relations.get(announced.oid)?.message === announced;
     const message = isRenewed ? announced : (this.#options.completed?.(announced, isSkipped) ?? announced);
     const table = await catalog.ofRelation(message, xid);
     // The log has no ALTER TABLE. It only announces a table's columns before the next change. A chunk with the former columns must not follow that change.
@@ -308,14 +308,25 @@ export class ChangeStream {
     return this.#replaysAll || this.#replayed.has(oid);
   }
 
+  /** Returns the announcement that the log lacks if the table has got another name, and otherwise null. */
+  #renamed(relation: Relation): CompletedRelation | null {
+    const name = this.#options.laterName?.(relation.message, relation.announcedXid, this.#transaction?.xid ?? 0);
+    return name ? { ...relation.message, ...name } : null;
+  }
+
+  /** A table that is chosen only under its new name gets its generated columns now, and so does the waiting change. */
+  async #onRenamedChange(renamed: CompletedRelation, change: RowChange, lsn: bigint): Promise<void> {
+    await this.#onRelation(renamed);
+    const { generated } = this.#relationOf(change.oid).message;
+    if (renamed.generated === undefined && generated !== undefined) padRows(generated.places, change);
+    await this.#onChange(change, lsn);
+  }
+
   #onChange(message: RowChange, lsn: bigint): Promise<void> | null {
     const relation = this.#relationOf(message.oid);
     const xid = this.#transaction?.xid ?? 0;
-    const name = this.#options.laterName?.(relation.message, relation.announcedXid, xid);
-    if (name) {
-      relation.message = { ...relation.message, ...name };
-      relation.isOutdated = true;
-    }
+    const renamed = this.#renamed(relation);
+    if (renamed !== null) return this.#onRenamedChange(renamed, message, lsn);
     const { keyUntilXid } = relation.table;
     if (relation.isOutdated === true || (keyUntilXid !== undefined && isBefore(keyUntilXid, xid)))
       return this.#onRelation(relation.message).then(() => this.#onChange(message, lsn) ?? undefined);
@@ -369,6 +380,8 @@ export class ChangeStream {
     let room: Promise<void> | null = null;
     for (const oid of message.oids) {
       if (!this.#isNews(lsn) || !this.#isWanted(oid, message)) continue;
+      const renamed = this.#renamed(this.#relationOf(oid));
+      if (renamed !== null) await this.#onRelation(renamed);
       const relation = this.#relationOf(oid);
       const checked = this.#options.onTruncate?.(relation.table.id, this.#transaction?.xid ?? 0);
       if (checked) await checked;

@@ -5,11 +5,11 @@ import type { LoggedTable } from "../catalog/tables.ts";
 import type { RelationMessage, TextRow } from "../replication/pgoutput.ts";
 
 export interface Relation {
-  message: CompletedRelation;
+  readonly message: CompletedRelation;
   /** The transaction in which the message was last compared with the catalog. */
   readonly announcedXid: number;
   table: LoggedTable;
-  /** Set if the table's key or topic has to be decided anew before its next change. */
+  /** Set if the table's key has to be decided anew before its next change. */
   isOutdated?: boolean;
   /** Whether the settings choose the table, so that its changes become records. */
   readonly isChosen: boolean;

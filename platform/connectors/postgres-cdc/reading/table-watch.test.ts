@@ -82,6 +82,15 @@ test.each([{ name: "x" }, { namespace: "x" }])("%o applies from the first check 
   expect(nameIn(350)).toBeNull();
 });
 
+test("a name that came and went between two checks gives way to the present one", async () => {
+  const database = await watched([root, part]);
+  const nameNow = () => database.watch.laterName(logged({ ...root, name: "interim" }), 150, 250);
+  expect(nameNow()).toBeNull();
+  database.nextXid = 200;
+  await database.migrate(root, part);
+  expect(nameNow()).toEqual({ namespace: "s", name: "root" });
+});
+
 describe("a check", () => {
   test("remembers the chosen tables without the outbox, and reports nothing at first", async () => {
     const database = new WatchedDatabase([], { "table.exclude.list": "s.u", "blumfeld.outbox.table": " s.out " });

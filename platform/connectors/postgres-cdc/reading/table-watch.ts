@@ -150,7 +150,8 @@ export class TableWatch {
     const table = this.#view.byOid.get(relation.oid);
     if (table === undefined || isNamedAlike(table, relation)) return null;
     const since = this.#namedSince.get(table.oid)!;
-    return since.sees(announcedXid) && !since.sees(xid) ? idOf(table) : null;
+    // The announced name may have come and gone between two checks, so `since` can be older than the announcement.
+    return this.#view.visible.sees(announcedXid) && !since.sees(xid) ? idOf(table) : null;
   }
 
   /** Call this when the log has a change of a partition. Finds a partition that came and went between two checks. */
