@@ -1,5 +1,6 @@
 import { silentLogger } from "@blumfeld/host/logging";
 import { expect, test } from "vitest";
+import { RetriableError } from "../../api/connector.ts";
 import type { TaskControl } from "../base/task-control.ts";
 import { slowCallMs, TaskRetrier } from "./task-retrier.ts";
 
@@ -9,6 +10,7 @@ test("the status says that a call takes long until it returns, and many quick ca
   const statuses: (string | null)[] = [];
   const control = {
     id: { connector: "slow", task: 0 },
+    signal: new AbortController().signal,
     logger: silentLogger,
     clock: { monotonicMs: () => nowMs },
     timers: {
@@ -36,6 +38,10 @@ test("the status says that a call takes long until it returns, and many quick ca
   expect(statuses).toEqual(["Has waited for the other system for more than 30 s."]);
   retrier.succeeded();
   expect(statuses.at(-1)).toBeNull();
+  retrier.failed(new RetriableError("no connection"));
+  retrier.begin();
+  pass(slowCallMs);
+  expect(statuses.at(-1)).toContain("no connection");
   retrier.begin();
   retrier.close();
   expect(timers.size).toBe(0);

@@ -66,6 +66,8 @@ export class TaskRetrier {
     }
     this.#isSlow = true;
     logger.warn(id, "the other system is slow; the task waits");
+    // The status of a retry names the failure, and is what tells readers of an outage.
+    if (this.#retries.failureCount > 0) return;
     this.#control.waiting(`Has waited for the other system for more than ${slowCallMs / 1000} s.`);
   }
 

@@ -58,6 +58,8 @@ export class ManagedTask implements TaskControl {
   readonly #giveUp = new AbortController();
   #wake: (() => void)[] = [];
   #waitReason: string | null = null;
+  /** The failure before the task's restart, until a poll has ended. */
+  #unpolledFailure: string | null = null;
   #notice: PassingNotice | null = null;
   #lastFailure: string | null = null;
   #forgetFailure: TimerHandle | null = null;
@@ -75,7 +77,8 @@ export class ManagedTask implements TaskControl {
   setPaused(isPaused: boolean): void {
     if (isPaused === this.#isPaused) return;
     this.#isPaused = isPaused;
-    if (this.#isStarted) this.#tell(isPaused ? "PAUSED" : "RUNNING", isPaused ? null : this.#noticeText);
+    if (this.#isStarted && isPaused) this.#tell("PAUSED", null);
+    else this.#tellRunning();
     if (!isPaused) this.#wakeAll();
   }
 
@@ -141,30 +144,40 @@ export class ManagedTask implements TaskControl {
   started({ reportsPolls } = { reportsPolls: false }): void {
     this.#isStarted = true;
     this.logger.info(this.id, "the task has started");
-    this.#waitReason = reportsPolls && this.#lastFailure !== null ? `${this.#lastFailure}\n${unpolledText}` : null;
+    this.#unpolledFailure = reportsPolls ? this.#lastFailure : null;
+    this.#waitReason = null;
     this.#notice = null;
     if (this.#isPaused) this.#tell("PAUSED", this.#lastFailure);
-    else this.waiting(this.#waitReason);
+    else this.#tellRunning();
     if (this.#lastFailure === null || this.signal.aborted) return;
     this.#forgetFailure = this.timers.after(failureShownMs, () => {
       this.#lastFailure = null;
-      this.waiting(this.#waitReason);
+      this.#tellRunning();
     });
   }
 
   waiting(reason: string | null): void {
     this.#waitReason = reason;
+    this.#tellRunning();
+  }
+
+  #tellRunning(): void {
+    const failure = this.#unpolledFailure;
+    const reason = failure === null ? this.#waitReason : `${this.#waitReason ?? failure}\n${unpolledText}`;
     if (this.#isStarted && !this.#isPaused)
       this.#tell("RUNNING", reason === null ? (this.#noticeText ?? this.#lastFailure) : this.secrets.hide(reason));
   }
 
   noticed(text: string | null, tablesByLine?: PassingNotice["tablesByLine"]): void {
-    if (this.#waitReason?.endsWith(unpolledText)) this.waiting(null);
+    if (this.#unpolledFailure !== null) {
+      this.#unpolledFailure = null;
+      this.#tellRunning();
+    }
     if (text === (this.#notice?.text ?? null)) return;
     const sinceMs = this.#notice?.sinceMs ?? Math.round(this.clock.wallMs());
     this.#notice = text === null ? null : { text, sinceMs, ...(tablesByLine && { tablesByLine }) };
     if (this.#isStarted && this.#isPaused) this.#tell("PAUSED", null);
-    else this.waiting(this.#waitReason);
+    else this.#tellRunning();
   }
 
   onTopicUsed(topic: string): void {
