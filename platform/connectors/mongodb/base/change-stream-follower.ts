@@ -10,6 +10,7 @@
 // MongoDB's resume token, a position in the change stream.
 
 import type { Position, SourceRecord, SourceTask } from "@blumfeld/connect";
+import { waitingText } from "@blumfeld/connect/client";
 import { assert, type Logger, sleep } from "@blumfeld/core/base";
 import { systemClock, systemTimers } from "@blumfeld/host/process";
 import { type Document, Long, type MongoClient, MongoServerError, Timestamp } from "mongodb";
@@ -197,7 +198,7 @@ export class ChangeStreamFollower implements SourceTask {
         if (this.#isClosed) return;
         if (isPositionLost(error)) throw new HistoryLost({ cause: error });
         if (mongoFailureClass(error) !== "unavailable") throw error;
-        this.#statusText = `MongoDB is unavailable (${(error as Error).message}); the task keeps trying`;
+        this.#statusText = `${waitingText}: MongoDB is unavailable (${(error as Error).message}); the task keeps trying`;
         this.#logger.warn({}, this.#statusText);
         await sleep(systemTimers, retryWaitMs);
       }

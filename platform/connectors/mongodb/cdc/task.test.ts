@@ -1,5 +1,7 @@
 // Tests the task of change data capture: wherever it is interrupted, its records rebuild the collection.
+
 import type { Config, Position, SourceRecord } from "@blumfeld/connect";
+import { waitReasonOf } from "@blumfeld/connect/client";
 import { startSource } from "@blumfeld/testing/support/connect/connector-lab.ts";
 import type { Document } from "mongodb";
 import { expect, test } from "vitest";
@@ -195,6 +197,7 @@ test("a task that starts while MongoDB is unavailable waits for it, and says so"
   await using run = await startTask(server, null, { "mongodb.server.selection.timeout.ms": "200" });
   while (run.task.report?.().notice === null) await run.task.poll();
   expect(run.task.report?.().notice).toContain("MongoDB is unavailable");
+  expect(waitReasonOf([{ trace: run.task.report!().notice }])).not.toBeNull();
   server.isDown = false;
   await run.readUntil("r a");
   expect(run.task.report?.().notice).toBeNull();
