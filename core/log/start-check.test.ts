@@ -177,3 +177,19 @@ test.each([
   expect(replica.log.logEndOffset).toBe(8);
   expect(replica.ranges).toEqual([]);
 });
+
+test.each([
+  [{}, [".log", ".index", ".timeindex"], 8],
+  [compact, [".log"], 8],
+  // Compaction removes a segment together with its indexes.
+  [compact, [".log", ".index", ".timeindex"], 24],
+])("behind its recovery point, a log with %j that lacks %j ends at %i", async (config, suffixes, endOffset) => {
+  const replica = await TestReplica.filled(config);
+  const { disk } = replica;
+  await replica.restart("crash", () => {
+    for (const name of [directoryFile.recoveryPoints, directoryFile.highWatermarks])
+      disk.writeFileAtomic(`/one/${name}`, Buffer.from("0\n1\ntopic 0 4\n"));
+    for (const suffix of suffixes) disk.removeFile(fileOf(8, suffix));
+  });
+  expect(replica.log.logEndOffset).toBe(endOffset);
+});
