@@ -147,3 +147,14 @@ test("an inherited mark outlasts the records and offsets of a replay", async () 
   await next.send({ at: 6 });
   expect(await left()).toEqual({ offset: { at: 6 }, isExact: true });
 });
+
+test.each([
+  ["blumfeld.tables", 16_384, true],
+  ["blumfeld.tables", 16_385, false],
+  ["gtids", 16_385, true],
+])("a mark has the field %s of %i characters: %s", async (name, length, isInMark) => {
+  const { left, send } = await lab({ at: 1, [name]: "former" });
+  const value = "x".repeat(length);
+  await send({ at: 2, [name]: value });
+  expect((await left())?.offset).toEqual({ at: 2, [name]: isInMark ? value : "former" });
+});

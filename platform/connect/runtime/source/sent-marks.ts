@@ -16,6 +16,8 @@ const markField = "blumfeld.sent";
 const intervalMsMin = 1000;
 const intervalMsPerByte = 1;
 export const burstMarksMax = 30;
+/** A longer hidden field is a task's state and no position. Two copies of it might not fit into one record. */
+const hiddenCharsMax = 16_384;
 
 export interface SentMarksOptions {
   readonly control: Pick<TaskControl, "clock" | "id" | "logger" | "timers">;
@@ -151,7 +153,10 @@ interface StoredMark {
 function withMark(stored: Position, mark: SentMark | null): Position {
   if (mark === null) return stored;
   const { isExact, offset } = mark;
-  const changed = Object.entries(offset).filter(([name, value]) => value !== stored[name]);
+  const { shared } = dividedOffset(offset);
+  const changed = Object.entries(offset)
+    .filter(([name, value]) => value !== stored[name])
+    .filter(([name, value]) => name in shared || String(value).length <= hiddenCharsMax);
   const removed = Object.keys(stored).filter((name) => !(name in offset));
   if (isExact && changed.length + removed.length === 0) return stored;
   return { ...stored, [markField]: positionText({ changed: Object.fromEntries(changed), removed, isExact }) };
