@@ -132,7 +132,9 @@ test.each([
   const log: ServerLog = {
     ...logOf(false, { bytes: end }),
     async *eventsFrom() {
-      yield* [eventOf("early"), eventOf("ours", 2 ** 32 - 1), eventOf(content)];
+      const rotation = (file: string) => ({ ...eventOf("rotation"), body: { kind: "rotate", file } }) as BinlogEvent;
+      yield* [rotation("bin.2"), eventOf("early"), eventOf("ours", 2 ** 32 - 1), eventOf(content)];
+      yield* [rotation("bin.3"), eventOf("ours")];
     },
   };
   const offset = { file: "bin.2", pos: end, [originField]: originText({ ...place, end, lastEvent }) };

@@ -106,7 +106,9 @@ async function hasLastEvent(log: ServerLog, { end, file, lastEvent }: LogOrigin)
     // The server may send the file from its beginning, and an event has only the low 32 bits of its position.
     const isLast = (event: BinlogEvent): boolean =>
       event.header.endPosition === end % 2 ** 32 && checksumOf(event) === lastEvent.checksum;
-    return (await findEvent(log, { file, pos: position }, isLast)) !== null;
+    const endsFile = ({ body }: BinlogEvent): boolean => body.kind === "rotate" && body.file !== file;
+    const found = await findEvent(log, { file, pos: position }, (event) => isLast(event) || endsFile(event));
+    return found !== null && isLast(found);
   }
   // The server first sends the events that describe the file.
   const event = await findEvent(log, { file, pos: position }, ({ header }) => header.endPosition > position);
