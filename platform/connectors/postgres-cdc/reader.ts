@@ -243,12 +243,12 @@ export class PostgresReader implements ChangeReader {
     const modes = valueModes(config, session.moneyDigits);
     const choice = new TableChoice({ config, namespaceWord: "schema", isBuiltIn: () => false });
     const rules = new ColumnRules(config);
-    const onLoss = (table: TableId, column: string, text: string): void => {
+    const onLoss = (table: TableId, column: string, text: string, isOmitted: boolean): void => {
       const name = `${tableText(table)}.${column}`;
       const about = `values of ${column}`;
-      if (choice.has(table) && rules.includes(table, column))
-        run.notices.setUntilRead(tableText(table), about, `The column ${name} ${text}`);
-      else run.notices.repair(tableText(table), "rows", about);
+      if (!choice.has(table) || !rules.includes(table, column)) return;
+      if (isOmitted) run.notices.setUntilRead(tableText(table), about, `The column ${name} ${text}`);
+      else run.notices.loseValues(tableText(table), about, `The column ${name} ${text}`);
     };
     const running: Running = {
       ...run,

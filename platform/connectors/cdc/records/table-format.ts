@@ -138,7 +138,7 @@ export class TableFormats {
         return part.convert(value);
       } catch (error) {
         if (this.#convertingMode === "warn")
-          this.#notices.setUntilRead(
+          this.#notices.loseValues(
             tableText(table.id),
             `conversion of ${column.name}`,
             `A value of ${name} was sent as null (event.converting.failure.handling.mode=warn): ${(error as Error).message}.`,

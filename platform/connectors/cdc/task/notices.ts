@@ -57,8 +57,13 @@ export class Notices {
     this.#text = shown.length === 0 ? null : shown.join("\n");
   }
 
-  /** Reports that values were replaced or omitted. A reading of the table ends that loss, and may find it again. */
+  /** Reports a condition of a table's columns. A reading of the table ends it, and finds it again if it holds. */
   setUntilRead(table: string, about: string, text: string): void {
+    this.set(prefixOf(table, "rows") + about, text, [table]);
+  }
+
+  /** Reports that values were replaced. A reading of the table ends that loss, and may find it again. */
+  loseValues(table: string, about: string, text: string): void {
     // The text may differ from row to row, and each new one would be another write to the board.
     if (this.#bySubject.has(prefixOf(table, "rows") + about)) return;
     this.lose({ table, about, needs: "rows", kind: "doubtful", text });
@@ -118,7 +123,8 @@ export class Notices {
     }
     if (this.#unstored.get(subject) !== loss) return;
     this.#unstored.delete(subject);
-    if (loss !== null) this.#stored.add(subject);
+    // A full board folds further losses into one notice. They must not pass for dismissed, or each row stores them again.
+    if (loss !== null && board.list().some((each) => each.subject === subject)) this.#stored.add(subject);
   }
 
   /** A loss that a user has dismissed leaves the task's status too, and is reported anew if it happens again. */

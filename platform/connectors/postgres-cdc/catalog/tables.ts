@@ -94,7 +94,7 @@ export interface TableCatalogOptions {
   readonly modes: ValueModes;
   readonly keys?: KnownKeys;
   /** Called with the rest of a sentence about a column whose records cannot hold its values. */
-  readonly onLoss?: (table: TableId, column: string, text: string) => void;
+  readonly onLoss?: (table: TableId, column: string, text: string, isOmitted: boolean) => void;
 }
 
 export class TableCatalog {
@@ -192,11 +192,13 @@ export class TableCatalog {
       keyColumns,
       columns: columns.map(({ column, facts }): Column => {
         const type = types.get(column.type);
-        const onLoss = (text: string): void => this.#options.onLoss?.(id, column.name, text);
+        const onLoss = (text: string, isOmitted = false): void =>
+          this.#options.onLoss?.(id, column.name, text, isOmitted);
         const form = type === undefined ? null : formOf(type, column.modifier, { ...modes, onLoss }, lookup);
         if (type !== undefined && form === null)
           onLoss(
             `is omitted, because records have no type for ${type.name}. Set include.unknown.datatypes=true to get its text as bytes, or name it in column.exclude.list.`,
+            true,
           );
         if (type === undefined || form === null) return hiddenColumn(column.name, type?.name ?? "unknown");
         const known = facts === null ? before?.columns.find(({ name }) => name === column.name) : undefined;
