@@ -6,7 +6,7 @@ export { InputLedger, type InputMark, type InputMarks } from "./input-ledger.ts"
 export { MemoryNoticeBoard } from "./memory-notice-board.ts";
 export type { Notice, NoticeBoard, NoticeInit, ShownNotice } from "./notice.ts";
 export { noticeKinds } from "./notice.ts";
-export { isStopping, textCharsMax } from "./notice-bounds.ts";
+export { isStopping, listedSubject, textCharsMax } from "./notice-bounds.ts";
 export type { NoticeEntry } from "./notice-records.ts";
 export { type NoticeDocument, NoticeStore, type NoticeStoreOptions } from "./notice-store.ts";
 export { ResyncWatch, resyncHeader } from "./resync-watch.ts";

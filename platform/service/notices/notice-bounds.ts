@@ -22,6 +22,12 @@ export function boundedSubject(subject: string): string {
   return `${subject.slice(0, nameCharsMax - hash.length)}${hash}`;
 }
 
+/** The subject under which a board lists a notice that it has just stored. */
+export function listedSubject(subject: string, listed: readonly NoticeInit[]): string {
+  const candidates = [subject, boundedSubject(subject)];
+  return listed.find((notice) => candidates.includes(notice.subject))?.subject ?? overflowSubject;
+}
+
 /**
  * Returns the notice with its parts within their bounds. Throws a TypeError if a plug-in has passed something other
  * than a notice.

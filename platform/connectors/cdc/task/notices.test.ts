@@ -1,5 +1,7 @@
 // A notice about values lasts as long as the copy is wrong.
 import { MemoryNoticeBoard } from "@blumfeld/connect";
+import { silentLogger } from "@blumfeld/host/logging";
+import { NoticeStore } from "@blumfeld/service/notices";
 import { expect, test, vi } from "vitest";
 import { Notices } from "./notices.ts";
 
@@ -25,13 +27,26 @@ test("a condition of a column is shown, but not stored", async () => {
   expect([notices.text, board.list()]).toEqual(["is omitted", []]);
 });
 
-test("a loss that a full board does not list is stored only once", async () => {
-  const board = new MemoryNoticeBoard();
-  const raise = vi.spyOn(board, "raise").mockResolvedValue();
+test.each([
+  ["on an empty board", 0, "a"],
+  ["on a full board", 200, "a"],
+  ["with a long subject", 0, "a".repeat(500)],
+])("a loss %s is stored once, and again after its dismissal", async (_, otherCount, about) => {
+  const store = NoticeStore.inDocument(null, { clock: { wallMs: () => 0 }, logger: silentLogger });
+  const board = store.boardOf("shop");
+  for (let count = 0; count < otherCount; count++)
+    await board.raise({ subject: `${count}`, kind: "doubtful", text: "another loss" });
+  const raise = vi.spyOn(board, "raise");
   const notices = new Notices(undefined, { board, connector: "shop" });
-  for (let poll = 0; poll < 3; poll++) {
-    notices.loseValues("s.t", "values of a", "one value");
-    await notices.store();
+  async function loseInThreePolls(): Promise<void> {
+    for (let poll = 0; poll < 3; poll++) {
+      notices.loseValues("s.t", about, "one value");
+      await notices.store();
+    }
   }
+  await loseInThreePolls();
   expect(raise).toHaveBeenCalledOnce();
+  await store.dismiss("shop", null);
+  await loseInThreePolls();
+  expect(board.list()).toMatchObject([{ text: "one value" }]);
 });

@@ -3,6 +3,7 @@
 // board, until the table is read again.
 import { type NoticeBoard, RetriableError } from "@blumfeld/connect";
 import { type Logger, shellWord } from "@blumfeld/core/base";
+import { listedSubject } from "@blumfeld/service/notices";
 import type { Loss } from "../resync/losses.ts";
 
 const shownMax = 10;
@@ -24,8 +25,8 @@ export class Notices {
   readonly #logger: Pick<Logger, "warn"> | undefined;
   readonly #store: NoticeStore | undefined;
   readonly #bySubject = new Map<string, string>();
-  /** The subjects of the losses that this task has put on the board. */
-  readonly #stored = new Set<string>();
+  /** The subjects of the losses that this task has put on the board, each with the subject that the board lists. */
+  readonly #stored = new Map<string, string>();
   /** The changes of the board that are still to be made, by subject. Null withdraws. */
   readonly #unstored = new Map<string, PreparedLoss | null>();
   readonly #tablesBySubject = new Map<string, readonly string[]>();
@@ -123,16 +124,15 @@ export class Notices {
     }
     if (this.#unstored.get(subject) !== loss) return;
     this.#unstored.delete(subject);
-    // A full board folds further losses into one notice. They must not pass for dismissed, or each row stores them again.
-    if (loss !== null && board.list().some((each) => each.subject === subject)) this.#stored.add(subject);
+    if (loss !== null) this.#stored.set(subject, listedSubject(subject, board.list()));
   }
 
   /** A loss that a user has dismissed leaves the task's status too, and is reported anew if it happens again. */
   #forgetDismissed(): void {
     if (this.#stored.size === 0) return;
     const onBoard = new Set(this.#store!.board.list().map(({ subject }) => subject));
-    for (const subject of this.#stored)
-      if (!onBoard.has(subject) && !this.#unstored.has(subject)) {
+    for (const [subject, listed] of this.#stored)
+      if (!onBoard.has(listed) && !this.#unstored.has(subject)) {
         this.#stored.delete(subject);
         this.set(subject, null);
       }
