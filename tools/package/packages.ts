@@ -147,6 +147,7 @@ export const publishedPackages: readonly PublishedPackage[] = [
       "./avro": "platform/connect/registry/avro.ts",
       "./documents": "platform/connect/transforms/debezium/document-data.ts",
       "./registered-data": "platform/connect/registry/registered-data.ts",
+      "./waiting": "platform/connect/client/waiting.ts",
     },
     needsRequire: true,
     isComplete: true,

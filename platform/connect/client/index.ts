@@ -6,4 +6,4 @@ export { decodeWorkerState } from "../group/worker-protocol.ts";
 export type * from "../verify/verification.ts";
 export { ConnectCallError, ConnectClient, type ConnectConnection, pathOf, type ShownStatus } from "./connect-client.ts";
 export { type ConnectorFile, connectorIn } from "./connector-file.ts";
-export { waitingText, waitReasonOf } from "./waiting.ts";
+export { waitReasonOf } from "./waiting.ts";

@@ -10,7 +10,7 @@
 // MongoDB's resume token, a position in the change stream.
 
 import type { Position, SourceRecord, SourceTask } from "@blumfeld/connect";
-import { waitingText } from "@blumfeld/connect/client";
+import { waitingText } from "@blumfeld/connect/waiting";
 import { assert, type Logger, sleep } from "@blumfeld/core/base";
 import { systemClock, systemTimers } from "@blumfeld/host/process";
 import { type Document, Long, type MongoClient, MongoServerError, Timestamp } from "mongodb";
