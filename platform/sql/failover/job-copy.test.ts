@@ -1,6 +1,6 @@
 // Tests what the cluster and a shared folder have of a job, and what another gateway makes of it.
 import { createHash } from "node:crypto";
-import { type Acl, Producer } from "@blumfeld/client";
+import { Producer } from "@blumfeld/client";
 import { MemoryDisk } from "@blumfeld/host/disk";
 import { readTable } from "@blumfeld/service/read-table";
 import { MemoryStore } from "@blumfeld/state";
@@ -9,7 +9,6 @@ import { type Bucket, ChunkFiles } from "./chunk-files.ts";
 import { ChunkReader, chunksOf } from "./chunks.ts";
 import { cacheMark } from "./folder-marks.ts";
 import { isOutgrown } from "./job-chains.ts";
-import { exposedTo } from "./job-topics.ts";
 import { atSite, jobId, type Site } from "./test-support/site.ts";
 
 const noise = (outputLength: number): Buffer => createHash("shake128", { outputLength }).digest();
@@ -199,16 +198,4 @@ test("chunks carry a value that is larger than they are and an infinite position
 test("a chain of many small changes is replaced too", () => {
   const chain = { id: "", number: 1, topicId: "", place: null, bytes: 1, baseBytes: 1, baseCount: 5 };
   expect([1010, 1011].map((count) => isOutgrown({ ...chain, count }))).toEqual([false, true]);
-});
-
-test("a wide permission that is kept from the older topics of services must be kept from these too", () => {
-  const entry = (permission: Acl["permission"], resourceName: string, patternType = "literal") =>
-    ({ principal: "User:ana", permission, resourceName, resourceType: "topic", patternType }) as Acl;
-  const old = entry("deny", "_secrets");
-  expect(exposedTo([old, entry("allow", "*")])).toEqual(["User:ana"]);
-  expect(exposedTo([old, entry("allow", "_", "prefixed")])).toEqual(["User:ana"]);
-  expect(exposedTo([old, entry("allow", "*"), entry("deny", "_s", "prefixed")])).toEqual([]);
-  expect(exposedTo([old, entry("allow", "_sql_jobs")])).toEqual([]);
-  expect(exposedTo([old, entry("allow", "sales")])).toEqual([]);
-  expect(exposedTo([entry("allow", "*")])).toEqual([]);
 });

@@ -1,12 +1,13 @@
 // Creates and reads the two topics in which gateways keep their jobs. Unlike a `TopicTable`, this reads only when it is
 // asked to, accepts that the topics are missing, and keeps no chunk in memory.
 
-import { type Acl, type Admin, type ClientOptions, Consumer, KafkaError } from "@blumfeld/client";
+import { type Admin, type ClientOptions, Consumer } from "@blumfeld/client";
 import { ReplicaRepair } from "@blumfeld/core/balance";
 import { type Logger, mebibyte, type Timers } from "@blumfeld/core/base";
-import { defaultSecretsTopic, sqlCheckpointsTopic, sqlJobsTopic } from "@blumfeld/core/security";
+import { sqlCheckpointsTopic, sqlJobsTopic } from "@blumfeld/core/security";
 import { ensureCompactedTopic } from "@blumfeld/service";
 import type { GatewayRecord } from "./records.ts";
+import { protectJobTopics } from "./topic-protection.ts";
 
 /** A definition is one record. */
 export const recordBytesMax = 4 * mebibyte;
@@ -42,7 +43,7 @@ export class JobTopics {
 
   async create(): Promise<void> {
     const { admin, logger, signal, timers } = this.#options;
-    if (this.topicId === null) await this.#requireProtection();
+    if (this.topicId === null) await protectJobTopics(admin, logger);
     const configs = { "min.compaction.lag.ms": `${compactionLagMs}`, "max.message.bytes": `${recordBytesMax}` };
     for (const topic of [sqlCheckpointsTopic, sqlJobsTopic]) {
       await ensureCompactedTopic(admin, { topic, replicationFactorMin: 1, configs }, logger, timers);
@@ -95,34 +96,7 @@ export class JobTopics {
     signal.throwIfAborted();
     return end.offset;
   }
-
-  async #requireProtection(): Promise<void> {
-    const acls = await this.#options.admin.describeAcls().catch((error: unknown) => {
-      if (error instanceof KafkaError && /^(SECURITY_DISABLED|CLUSTER_AUTHORIZATION_FAILED)$/.test(error.code))
-        return [];
-      throw error;
-    });
-    const exposed = exposedTo(acls);
-    if (exposed.length > 0)
-      throw new Error(`${exposed.join(", ")} could read or change the topic ${sqlJobsTopic}. Run: blum acl protect`);
-  }
 }
-
-/** The principals that are kept from the other services' topics by entries that were made before these topics existed. */
-export function exposedTo(acls: readonly Acl[]): string[] {
-  const principals = (permission: Acl["permission"], topic: string): string[] =>
-    acls.filter((acl) => acl.permission === permission && covers(acl, topic)).map(({ principal }) => principal);
-  const allowed = principals("allow", sqlJobsTopic);
-  const denied = principals("deny", sqlJobsTopic);
-  const guarded = new Set([...principals("deny", defaultSecretsTopic), ...principals("deny", "_schemas")]);
-  const isMeant = (principal: string): boolean =>
-    acls.some((acl) => acl.principal === principal && acl.resourceName.startsWith("_sql_"));
-  return [...guarded].filter((one) => allowed.includes(one) && !denied.includes(one) && !isMeant(one));
-}
-
-const covers = ({ patternType, resourceName, resourceType }: Acl, topic: string): boolean =>
-  resourceType === "topic" &&
-  (patternType === "prefixed" ? topic.startsWith(resourceName) : [topic, "*"].includes(resourceName));
 
 /** The values whose keys have this prefix, by the rest of their keys. */
 export const below = <Value>(values: ReadonlyMap<string, unknown>, prefix: string): Map<string, Value> =>

@@ -1,0 +1,66 @@
+import type { Acl } from "@blumfeld/client";
+import { silentLogger } from "@blumfeld/host/logging";
+import { expect, test } from "vitest";
+import { exposedTo, protectJobTopics } from "./topic-protection.ts";
+
+const entry = (permission: Acl["permission"], resourceName: string, patternType = "literal") =>
+  ({ principal: "User:ana", permission, resourceName, resourceType: "topic", patternType }) as Acl;
+const old = entry("deny", "_secrets");
+const limited = [old, entry("allow", "*")];
+
+/** Resolves with the entries that were created. */
+async function protect(acls: readonly object[], error: Error | null = null): Promise<Acl[]> {
+  const created: Acl[] = [];
+  const admin = {
+    describeAcls: async () => acls,
+    async createAcls(wanted: readonly Acl[]) {
+      created.push(...wanted);
+      return wanted.map((acl) => ({ acl, error }));
+    },
+  };
+  await protectJobTopics(admin as never, silentLogger);
+  return created;
+}
+
+test("a wide permission that is kept from the older topics of services must be kept from these too", () => {
+  expect(exposedTo([old, entry("allow", "*")])).toEqual(["User:ana"]);
+  expect(exposedTo([old, entry("allow", "_", "prefixed")])).toEqual(["User:ana"]);
+  expect(exposedTo([old, entry("allow", "*"), entry("deny", "_s", "prefixed")])).toEqual([]);
+  expect(exposedTo([old, entry("allow", "_sql_jobs")])).toEqual([]);
+  expect(exposedTo([old, entry("allow", "sales")])).toEqual([]);
+  expect(exposedTo([entry("allow", "*")])).toEqual([]);
+});
+
+test("a gateway adds the denials that an earlier release could not know", async () => {
+  const created = await protect(limited);
+  expect(created.map((acl) => Object.values(acl).join(" "))).toEqual([
+    "topic _sql_jobs literal User:ana * all deny",
+    "topic _sql_checkpoints literal User:ana * all deny",
+    "group _sql_gateways literal User:ana * all deny",
+    "transactional-id _sql_ prefixed User:ana * all deny",
+  ]);
+  expect(await protect([...limited, ...created])).toEqual([]);
+});
+
+test("a gateway that may not add them names the command", async () => {
+  await expect(protect(limited, new Error("refused"))).rejects.toThrow(/^User:ana could read .* blum acl protect$/);
+});
+
+test("a gateway denies nothing to everybody", async () => {
+  await expect(protect(limited.map((acl) => ({ ...acl, principal: "User:*" })))).rejects.toThrow("blum acl protect");
+});
+
+test.each([
+  ["User:ana allow alter cluster", true],
+  ["User:* allow all cluster", true],
+  ["User:ana allow create-tokens user", true],
+  ["User:other allow alter cluster", false],
+  ["User:ana deny alter cluster", false],
+  ["User:ana allow describe cluster", false],
+  ["User:ana allow all group", false],
+])("with the entry %s, the user may be a gateway's: %s", async (text, isLeftAlone) => {
+  const [principal, permission, operation, resourceType] = text.split(" ");
+  const created = protect([...limited, { principal, permission, operation, resourceType, resourceName: "*" }]);
+  if (isLeftAlone) await expect(created).rejects.toThrow("blum acl protect");
+  else expect(await created).toHaveLength(4);
+});
