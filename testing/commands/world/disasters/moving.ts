@@ -6,6 +6,9 @@ import { idsIn, ordersTopic } from "../parts/part.ts";
 import { housekeeping, poll, until } from "../waiting.ts";
 import type { World } from "../world.ts";
 
+/** A copy closes its own topics to the applications' user, if a release without these topics has made the original. */
+const transitDenial = /"resourceName":"(__standby_cut_|__lake_files)".*"principal":"User:app".*"permission":"deny"/;
+
 /** The orders, permissions, users and quotas of a site, as lines. */
 export async function contentsOf(site: Site): Promise<string[]> {
   const users = new Users({ site });
@@ -21,7 +24,7 @@ export async function contentsOf(site: Site): Promise<string[]> {
 export async function requireContents({ faults }: World, site: Site, wanted: readonly string[]): Promise<void> {
   const found = await contentsOf(site);
   const missing = wanted.filter((line) => !found.includes(line));
-  const added = found.filter((line) => !wanted.includes(line));
+  const added = found.filter((line) => !wanted.includes(line) && !transitDenial.test(line));
   if (missing.length + added.length > 0) faults.set("copy", `it lacks [${missing}], and has in addition [${added}]`);
 }
 
