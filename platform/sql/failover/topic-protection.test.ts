@@ -32,14 +32,26 @@ test("a wide permission that is kept from the older topics of services must be k
 });
 
 test("a gateway adds the denials that an earlier release could not know", async () => {
-  const created = await protect(limited);
+  const former = [
+    "User:ana allow topic * literal all *",
+    "User:ana deny topic _secrets literal write ::1",
+    "User:ana deny topic _schemas literal write ::1",
+    "User:ana deny topic salaries literal read *",
+    "User:ana deny group schema-registry literal all *",
+    "User:ana deny transactional-id schema- prefixed write *",
+    "User:other deny topic _secrets literal all *",
+  ].map((text) => {
+    const [principal, permission, resourceType, resourceName, patternType, operation, host] = text.split(" ");
+    return { principal, permission, resourceType, resourceName, patternType, operation, host };
+  });
+  const created = await protect(former);
   expect(created.map((acl) => Object.values(acl).join(" "))).toEqual([
-    "topic _sql_jobs literal User:ana * all deny",
-    "topic _sql_checkpoints literal User:ana * all deny",
-    "group _sql_gateways literal User:ana * all deny",
-    "transactional-id _sql_ prefixed User:ana * all deny",
+    "User:ana deny topic _sql_jobs literal write ::1",
+    "User:ana deny topic _sql_checkpoints literal write ::1",
+    "User:ana deny group _sql_gateways literal all *",
+    "User:ana deny transactional-id _sql_ prefixed write *",
   ]);
-  expect(await protect([...limited, ...created])).toEqual([]);
+  expect(await protect([...former, ...created])).toEqual([]);
 });
 
 test("a gateway that may not add them names the command", async () => {
@@ -62,5 +74,5 @@ test.each([
   const [principal, permission, operation, resourceType] = text.split(" ");
   const created = protect([...limited, { principal, permission, operation, resourceType, resourceName: "*" }]);
   if (isLeftAlone) await expect(created).rejects.toThrow("blum acl protect");
-  else expect(await created).toHaveLength(4);
+  else expect(await created).toHaveLength(2);
 });
