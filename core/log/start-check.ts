@@ -82,7 +82,10 @@ export class StartCheck {
     return !this.state.isGapless && this.options.truncatesAtDamage !== true;
   }
 
-  /** Without a recovery point, the recovery also reads what an earlier cleanup policy has compacted. */
+  /**
+   * Whether compaction can explain gaps in the offsets that the recovery reads. Without a recovery point it reads the
+   * whole log, which may have been compacted under an earlier cleanup policy.
+   */
   get mayBeCompacted(): boolean {
     const { config, isGapless } = this.state;
     return !isGapless && (this.options.recoveryPoint === 0 || config.cleanupPolicy.compact);

@@ -4,6 +4,7 @@ export * from "./acl/acl-authorizer.ts";
 export * from "./acl/codes.ts";
 export * from "./acl/decision-cache.ts";
 export * from "./acl/platform-resources.ts";
+export * from "./acl/protecting-denials.ts";
 export * from "./acl/service-resources.ts";
 export * from "./acl/team-entries.ts";
 export * from "./audit/audit-tally.ts";

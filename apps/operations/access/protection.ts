@@ -2,8 +2,9 @@
 // names in Kafka, so each such grant gets entries that deny these resources. docs/decisions/0081 gives the reasons.
 import { type Acl, type AclOperationName, type Admin, KafkaError } from "@blumfeld/client";
 import {
-  coversName,
+  denialsAgainst,
   ksqlServerResources,
+  namesExactly,
   type ResourcePattern,
   type ServiceResource,
   serviceResources,
@@ -11,7 +12,6 @@ import {
 
 const markerPrefix = "Protected:";
 const markerResource = { resourceType: "user", resourceName: "Protected", patternType: "literal" } as const;
-const changes: readonly AclOperationName[] = ["write", "create", "delete", "alter", "alter-configs"];
 const options = { timeoutMs: 15_000 };
 
 export const patternText = ({ patternType, resourceName, resourceType }: ResourcePattern): string =>
@@ -65,17 +65,6 @@ export async function brokerSetting(admin: Admin, name: string): Promise<string 
   return broker?.entries.find((entry) => entry.name === name)?.value ?? null;
 }
 
-/** Whether an entry is about this resource itself, and not about many names among which it happens to be. */
-const namesExactly = (entry: ResourcePattern, resource: ServiceResource): boolean =>
-  entry.resourceType === resource.resourceType &&
-  (resource.patternType === "prefixed"
-    ? entry.resourceName.startsWith(resource.resourceName)
-    : entry.resourceName === resource.resourceName);
-
-export const reaches = (entry: ResourcePattern, resource: ServiceResource): boolean =>
-  entry.resourceType === resource.resourceType &&
-  (coversName(entry, resource.resourceName) || namesExactly(entry, resource));
-
 const allowing = (acls: readonly Acl[], principal: string): Acl[] =>
   acls.filter((acl) => acl.principal === principal && acl.permission === "allow");
 
@@ -105,22 +94,7 @@ export function protectingEntries(
   const principal = granted[0]?.principal;
   if (principal === undefined || isTrusted(acls, principal)) return [];
   const own = allowing(acls, principal);
-  return resources.flatMap((resource) => {
-    if (own.some((entry) => namesExactly(entry, resource))) return [];
-    const reaching = granted.filter((entry) => entry.permission === "allow" && reaches(entry, resource));
-    return deniedOperations(resource, new Set(reaching.map(({ operation }) => operation))).map((operation) =>
-      denying(principal, operation, resource),
-    );
-  });
-}
-
-function deniedOperations(resource: ServiceResource, allowed: ReadonlySet<AclOperationName>): AclOperationName[] {
-  // A consumer with a pattern fails on a topic that it may describe but not read, so such a topic is hidden altogether.
-  if (resource.isReadable !== true && (allowed.has("read") || allowed.has("all"))) return ["all"];
-  return changes.filter((operation) => allowed.has(operation) || allowed.has("all"));
-}
-
-function denying(principal: string, operation: AclOperationName, resource: ServiceResource): Acl {
-  const { patternType, resourceName, resourceType } = resource;
-  return { resourceType, resourceName, patternType, principal, host: "*", operation, permission: "deny" };
+  return resources
+    .filter((resource) => !own.some((entry) => namesExactly(entry, resource)))
+    .flatMap((resource) => denialsAgainst(granted, principal, resource));
 }

@@ -2,10 +2,10 @@
 import { type AclOperationName, type Admin, aclOperations, aclResourceTypes, KafkaError } from "@blumfeld/client";
 import { shellWord, someOf } from "@blumfeld/core/base";
 import { type Finding, ok, problem } from "@blumfeld/core/base/findings";
-import { coversName, type ServiceResource } from "@blumfeld/core/security";
+import { coversName, reaches, type ServiceResource } from "@blumfeld/core/security";
 import { accessAfter, type ClusterAccess, protecting, readAccess } from "../access/access-change.ts";
 import { authorizerOf } from "../access/authorizer-of.ts";
-import { brokerSetting, isTrusted, patternText, reaches, serviceResourceIn } from "../access/protection.ts";
+import { brokerSetting, isTrusted, patternText, serviceResourceIn } from "../access/protection.ts";
 import { overlaps, type Team } from "../access/team.ts";
 
 const check = "protection";

@@ -1,12 +1,18 @@
 import type { Acl } from "@blumfeld/client";
 import { silentLogger } from "@blumfeld/host/logging";
 import { expect, test } from "vitest";
-import { exposedTo, protectJobTopics } from "./topic-protection.ts";
+import { missingJobDenials, protectJobTopics } from "./topic-protection.ts";
 
 const entry = (permission: Acl["permission"], resourceName: string, patternType = "literal") =>
   ({ principal: "User:ana", permission, resourceName, resourceType: "topic", patternType }) as Acl;
+const exposedTo = (acls: Acl[]): string[] => [...new Set(missingJobDenials(acls).map(({ principal }) => principal))];
 const old = entry("deny", "_secrets");
 const limited = [old, entry("allow", "*")];
+
+function parsed(text: string): Acl {
+  const [principal, permission, resourceType, resourceName, patternType, operation, host] = text.split(" ");
+  return { principal, permission, resourceType, resourceName, patternType, operation, host } as Acl;
+}
 
 /** Resolves with the entries that were created. */
 async function protect(acls: readonly object[], error: Error | null = null): Promise<Acl[]> {
@@ -40,10 +46,9 @@ test("a gateway adds the denials that an earlier release could not know", async 
     "User:ana deny group schema-registry literal all *",
     "User:ana deny transactional-id schema- prefixed write *",
     "User:other deny topic _secrets literal all *",
-  ].map((text) => {
-    const [principal, permission, resourceType, resourceName, patternType, operation, host] = text.split(" ");
-    return { principal, permission, resourceType, resourceName, patternType, operation, host };
-  });
+    "User:ana allow group * literal all *",
+    "User:ana allow transactional-id * literal all *",
+  ].map(parsed);
   const created = await protect(former);
   expect(created.map((acl) => Object.values(acl).join(" "))).toEqual([
     "User:ana deny topic _sql_jobs literal write ::1",
@@ -69,10 +74,32 @@ test.each([
   ["User:other allow alter cluster", false],
   ["User:ana deny alter cluster", false],
   ["User:ana allow describe cluster", false],
-  ["User:ana allow all group", false],
+  ["User:ana allow all topic", false],
 ])("with the entry %s, the user may be a gateway's: %s", async (text, isLeftAlone) => {
   const [principal, permission, operation, resourceType] = text.split(" ");
   const created = protect([...limited, { principal, permission, operation, resourceType, resourceName: "*" }]);
   if (isLeftAlone) await expect(created).rejects.toThrow("blum acl protect");
   else expect(await created).toHaveLength(2);
+});
+
+const everyTopic = "User:ana allow topic * literal all *";
+const everyId = "User:ana allow transactional-id * literal write *";
+const bothTopics = "_sql_jobs all, _sql_checkpoints all";
+
+test.each([
+  [["User:ana allow group * literal read *", everyId], "_sql_gateways all, _sql_ write"],
+  [["User:ana allow group * literal describe *"], ""],
+  [["User:* allow topic * literal all *"], bothTopics],
+  [[everyTopic, "User:ana deny topic * literal delete *"], bothTopics],
+  [[everyTopic, "User:ana deny topic _sql_ prefixed all ::1"], bothTopics],
+  [[everyTopic, "User:ana deny group _sql_ prefixed all *"], bothTopics],
+  [[everyTopic, "User:ana deny topic _sql_jobs literal all *"], "_sql_checkpoints all"],
+  [[everyTopic, "User:ana allow topic _sql_notes literal all *"], bothTopics],
+  [[everyTopic, "User:ana allow topic _sql_jobs literal read *"], "_sql_checkpoints all"],
+  [[everyTopic, everyId, "User:ana allow topic _sql_ prefixed write *"], ""],
+  [[everyId, "User:ana deny transactional-id _sql_ literal all *"], "_sql_ write"],
+  [[everyId, "User:* deny transactional-id * literal all *"], ""],
+])("a user who is denied the secrets and has %j lacks these denials: %s", (entries, wanted) => {
+  const missing = missingJobDenials(["User:ana deny topic _secrets literal all *", ...entries].map(parsed));
+  expect(missing.map(({ operation, resourceName }) => `${resourceName} ${operation}`).join(", ")).toBe(wanted);
 });

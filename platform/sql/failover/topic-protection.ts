@@ -1,7 +1,16 @@
 // Keeps the topics of jobs from users whose broad grants were limited before these topics existed, as after an upgrade.
 import { type Acl, type Admin, KafkaError } from "@blumfeld/client";
 import type { Logger } from "@blumfeld/core/base";
-import { coversName, defaultSecretsTopic, serviceResources, sqlJobsTopic } from "@blumfeld/core/security";
+import {
+  coversName,
+  defaultSecretsTopic,
+  denialsAgainst,
+  entriesApplyingTo,
+  missingDenials,
+  reaches,
+  serviceResources,
+  sqlJobsTopic,
+} from "@blumfeld/core/security";
 
 const prefix = "_sql_";
 const jobResources = serviceResources.filter(({ resourceName }) => resourceName.startsWith(prefix));
@@ -21,11 +30,12 @@ export async function protectJobTopics(
     if (error instanceof KafkaError && /^(SECURITY_DISABLED|CLUSTER_AUTHORIZATION_FAILED)$/.test(error.code)) return [];
     throw error;
   });
-  const exposed = exposedTo(acls);
+  const denials = missingJobDenials(acls);
+  const exposed = [...new Set(denials.map(({ principal }) => principal))];
   if (exposed.length === 0) return;
   const text = `${exposed.join(", ")} could read or change the topic ${sqlJobsTopic}. Run: blum acl protect`;
   if (exposed.some((principal) => mayBeGateway(acls, principal))) throw new Error(text);
-  const results = await admin.createAcls(exposed.flatMap((principal) => denialsOf(acls, principal)));
+  const results = await admin.createAcls(denials);
   const refused = results.find(({ error }) => error !== null);
   if (refused !== undefined) throw new Error(text, { cause: refused.error });
   logger.info(
@@ -36,35 +46,37 @@ export async function protectJobTopics(
 
 /** A denial could lock a gateway out if it is for everybody, or for a user who may change ACLs or act for others. */
 function mayBeGateway(acls: readonly Acl[], principal: string): boolean {
-  const isPower = ({ operation, permission, resourceType }: Acl): boolean =>
-    permission === "allow" &&
-    ["cluster", "user"].includes(resourceType) &&
-    ["all", "alter", "create-tokens"].includes(operation);
-  return principal === "User:*" || acls.some((acl) => [principal, "User:*"].includes(acl.principal) && isPower(acl));
+  const isAdministrative = ({ operation, resourceType }: Acl): boolean =>
+    ["cluster", "user"].includes(resourceType) && ["all", "alter", "create-tokens"].includes(operation);
+  return principal === "User:*" || entriesApplyingTo(acls, principal, "allow").some(isAdministrative);
 }
 
-/** The same operations and hosts as for the older services. A revocation of the role then removes these entries too. */
+/** The denials that the users lack who are kept from the older services' topics. */
+export function missingJobDenials(acls: readonly Acl[]): Acl[] {
+  const limited = new Set(olderDenials(acls, "topic").map(({ principal }) => principal));
+  const wanted = [...limited].flatMap((principal) => denialsOf(acls, principal));
+  return missingDenials(acls, wanted);
+}
+
+function olderDenials(acls: readonly Acl[], type: keyof typeof olderNames): Acl[] {
+  return acls
+    .filter(({ permission, resourceType }) => permission === "deny" && resourceType === type)
+    .filter((acl) => olderNames[type].some((name) => coversName(acl, name)));
+}
+
 function denialsOf(acls: readonly Acl[], principal: string): Acl[] {
-  const denials = acls.filter((acl) => acl.principal === principal && acl.permission === "deny");
-  const copies = jobResources.flatMap((resource) =>
-    denials
-      .filter(({ resourceType }) => resourceType === resource.resourceType)
-      .filter((acl) => olderNames[resource.resourceType].some((name) => coversName(acl, name)))
-      .map((acl) => ({ ...acl, ...resource })),
-  );
-  return [...new Map(copies.map((acl) => [JSON.stringify(acl), acl])).values()];
-}
-
-/** The principals that are kept from the other services' topics by entries that were made before these topics existed. */
-export function exposedTo(acls: readonly Acl[]): string[] {
-  const principals = (permission: Acl["permission"], topic: string): string[] =>
-    acls
-      .filter((acl) => acl.permission === permission && acl.resourceType === "topic" && coversName(acl, topic))
-      .map(({ principal }) => principal);
-  const allowed = principals("allow", sqlJobsTopic);
-  const denied = principals("deny", sqlJobsTopic);
-  const guarded = new Set(olderNames.topic.flatMap((name) => principals("deny", name)));
-  const isMeant = (principal: string): boolean =>
-    acls.some((acl) => acl.principal === principal && acl.resourceName.startsWith(prefix));
-  return [...guarded].filter((one) => allowed.includes(one) && !denied.includes(one) && !isMeant(one));
+  const own = acls.filter((acl) => acl.principal === principal);
+  const granted = entriesApplyingTo(acls, principal, "allow");
+  const named = granted.filter((acl) => acl.principal === principal && acl.resourceName.startsWith(prefix));
+  // Only a gateway's user is given the topic of jobs by name for writing.
+  const writesJobs = (acl: Acl): boolean =>
+    acl.resourceType === "topic" && coversName(acl, sqlJobsTopic) && ["write", "all"].includes(acl.operation);
+  if (named.some(writesJobs)) return [];
+  return jobResources.flatMap((resource): Acl[] => {
+    const isReachedBy = (entries: readonly Acl[]): boolean => entries.some((acl) => reaches(acl, resource));
+    if (isReachedBy(named) || !isReachedBy(granted)) return [];
+    // With the same operations and hosts as for the older services, a revocation of the role removes these entries too.
+    const copies = olderDenials(own, resource.resourceType).map((acl) => ({ ...acl, ...resource }));
+    return copies.length > 0 ? copies : denialsAgainst(granted, principal, resource);
+  });
 }

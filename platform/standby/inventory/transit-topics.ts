@@ -1,7 +1,7 @@
 // Protects the topics in which a standby or a restore keeps what is on its way: withheld batches of any topic, and the
 // lake's files. The entries of clusters that were secured by an earlier release do not name them.
 import { type Acl, KafkaError } from "@blumfeld/client";
-import { coversName } from "@blumfeld/core/security";
+import { coversName, entriesApplyingTo, missingDenials } from "@blumfeld/core/security";
 import { aclKey, type Cluster, describeAcls, type Problem } from "../base/index.ts";
 import { aclKind, aclValue } from "./acl-kind.ts";
 import { applyChanges, heldRemarks } from "./difference.ts";
@@ -22,18 +22,17 @@ export async function protectTransitTopics(target: Cluster): Promise<Problem[]> 
   const acls = await orRefusal(describeAcls(target));
   // A user who may not read the ACLs may not append copies either, and is told that.
   if (acls === null || acls instanceof KafkaError) return [];
-  const entries = (wanted: Acl["permission"]): Acl[] =>
-    acls.filter(({ permission, resourceType }) => resourceType === "topic" && permission === wanted);
-  const denials = transitTopics.flatMap(({ evades, patternType, resourceName }) => {
-    const holders = (list: readonly Acl[]) =>
-      new Set(list.filter((acl) => coversName(acl, resourceName)).map(({ principal }) => principal));
-    const granted = holders(entries("allow").filter((acl) => acl.resourceName !== resourceName));
-    const denied = holders(entries("deny").filter(({ operation }) => operation === "all"));
-    return entries("deny")
-      .filter((acl) => evades(acl) && !denied.has(acl.principal))
-      .filter(({ principal }) => principal !== "User:*" && (granted.has(principal) || granted.has("User:*")))
-      .map((acl): Acl => ({ ...acl, resourceName, patternType, host: "*", operation: "all" }));
+  const limits = acls.filter(({ permission, resourceType }) => resourceType === "topic" && permission === "deny");
+  const wanted = transitTopics.flatMap(({ evades, patternType, resourceName }) => {
+    const isBroad = (acl: Acl): boolean =>
+      acl.resourceType === "topic" && acl.resourceName !== resourceName && coversName(acl, resourceName);
+    const limited = new Set(limits.filter(evades).map(({ principal }) => principal));
+    const topic = { resourceType: "topic", resourceName, patternType } as const;
+    return [...limited]
+      .filter((principal) => principal !== "User:*" && entriesApplyingTo(acls, principal, "allow").some(isBroad))
+      .map((principal): Acl => ({ ...topic, principal, host: "*", operation: "all", permission: "deny" }));
   });
+  const denials = missingDenials(limits, wanted);
   if (denials.length === 0) return [];
   const { all } = await operatorsOf(target);
   const keys = new Set(denials.filter(({ principal }) => !all.has(principal)).map(aclKey));

@@ -6,7 +6,7 @@ import { idsIn, ordersTopic } from "../parts/part.ts";
 import { housekeeping, poll, until } from "../waiting.ts";
 import type { World } from "../world.ts";
 
-/** A copy closes its own topics to the applications' user, if a release without these topics has made the original. */
+/** The denials that a standby or a restore adds for its own topics. A cluster from release 0.4 does not have them. */
 const transitDenial = /"resourceName":"(__standby_cut_|__lake_files)".*"principal":"User:app".*"permission":"deny"/;
 
 /** The orders, permissions, users and quotas of a site, as lines. */
