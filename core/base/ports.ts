@@ -134,7 +134,7 @@ export interface Disk {
   totalBytes(path: string): number;
   /**
    * Takes the exclusive lock file at `path`; null if another process holds it. May block the event loop for seconds to find out whether a holder in another
-   * container is alive. With `silentMs` it never waits: such a holder counts as dead if it has not touched the file for so long.
+   * container is alive. With `silentMs` it never waits: such a holder counts as dead if it has given no sign of life for so long.
    */
   lock(path: string, silentMs?: number): DiskLock | null;
   /** The holder of the lock, for a message ("process 123"); null if unknown. */

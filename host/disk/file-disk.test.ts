@@ -1,6 +1,7 @@
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import {
+  closeSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
@@ -17,21 +18,24 @@ import { join } from "node:path";
 import { diskCompliance } from "@blumfeld/testing/support/compliance/disk.ts";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { DescriptorBudget } from "../process/descriptor-budget.ts";
+import { fileRulesOf } from "../system/file-rules.ts";
 import { isNearThrottling, isWritingBack } from "./dirty-pages.ts";
 import { FileDisk } from "./index.ts";
 import { takeKernelLock } from "./kernel-lock.ts";
 
+const isLockMandatory = fileRulesOf().openLock?.isMandatory === true;
+const mayLend = !fileRulesOf().pinsOpenFiles;
 const makeRoot = (): string => mkdtempSync(join(tmpdir(), "blumfeld-disk-"));
 const removeRoot = (root: string): void => rmSync(root, { recursive: true, force: true });
 
 diskCompliance("files", () => {
   const root = makeRoot();
-  return { disk: new FileDisk(), root, dispose: () => removeRoot(root) };
+  return { disk: new FileDisk(), root, mayLend, dispose: () => removeRoot(root) };
 });
 
 diskCompliance("files, one descriptor at a time", () => {
   const root = makeRoot();
-  return { disk: new FileDisk({ descriptorCountMax: 1 }), root, dispose: () => removeRoot(root) };
+  return { disk: new FileDisk({ descriptorCountMax: 1 }), root, mayLend, dispose: () => removeRoot(root) };
 });
 
 describe("a file disk", () => {
@@ -109,7 +113,8 @@ describe("a file disk", () => {
     disk.makeDirectory(`${root}/topic/inner`);
     for (const name of names) writeFileSync(name, Buffer.alloc(1024 * 1024));
     writeFileSync(`${root}/kept`, "a link that was not followed");
-    symlinkSync(`${root}/kept`, `${root}/topic/inner/link`);
+    // Windows lets only administrators create symbolic links.
+    if (process.platform !== "win32") symlinkSync(`${root}/kept`, `${root}/topic/inner/link`);
     for (const name of names) {
       disk.removeFile(name);
       expect(disk.status(name)).toBeNull();
@@ -140,33 +145,44 @@ describe("a file disk", () => {
 
   test("an empty lock file, as Kafka leaves it, is free", () => {
     writeFileSync(`${root}/.lock`, "");
-    expect(new FileDisk().lock(`${root}/.lock`)).not.toBeNull();
+    const lock = new FileDisk().lock(`${root}/.lock`);
+    expect(lock).not.toBeNull();
+    lock!.release();
   });
 
   test.skipIf(!hasKernelLock())(
     "the system keeps the lock, by whatever path and whatever process id the file is reached",
     () => {
       mkdirSync(`${root}/data`);
-      symlinkSync(`${root}/data`, `${root}/again`);
+      const again = process.platform === "win32" ? `${root}/DATA` : `${root}/again`;
+      if (!existsSync(again)) symlinkSync(`${root}/data`, again);
       const lock = new FileDisk().lock(`${root}/data/.lock`)!;
       // The lock file's text names a process id, but that id may come from another container, where it means another process. So only the system's lock may
       // decide whether the file is locked.
-      const holder = readFileSync(`${root}/data/.lock`, "latin1");
-      for (const text of [holder, "", `${process.pid} 12345\n`]) {
+      expect(new FileDisk().lock(`${again}/.lock`)).toBeNull();
+      for (const text of isLockMandatory ? [] : ["", `${process.pid} 12345\n`]) {
         writeFileSync(`${root}/data/.lock`, text);
-        expect(new FileDisk().lock(`${root}/again/.lock`), text).toBeNull();
+        expect(new FileDisk().lock(`${again}/.lock`), text).toBeNull();
       }
       lock.release();
-      const next = new FileDisk().lock(`${root}/again/.lock`);
+      const next = new FileDisk().lock(`${again}/.lock`);
       expect(next).not.toBeNull();
       next!.release();
     },
   );
 
-  test("a holder touches the file, for those who cannot see the system's lock", async () => {
-    const lock = new FileDisk().lock(`${root}/.lock`)!;
-    const before = statSync(`${root}/.lock`).mtimeMs;
-    await expect.poll(() => statSync(`${root}/.lock`).mtimeMs).not.toBe(before);
+  test("a holder shows that it is alive to those who cannot see the system's lock", async () => {
+    const path = `${root}/.lock`;
+    const lock = new FileDisk().lock(path)!;
+    if (isLockMandatory) expect(() => readFileSync(path)).toThrow("EBUSY");
+    else if (hasKernelLock()) {
+      const own = readFileSync(path, "latin1");
+      writeFileSync(path, `${own}?`);
+      await expect.poll(() => readFileSync(path, "latin1")).toBe(own);
+    } else {
+      const before = statSync(path).mtimeMs;
+      await expect.poll(() => statSync(path).mtimeMs).not.toBe(before);
+    }
     lock.release();
   });
 
@@ -189,6 +205,7 @@ describe("a file disk", () => {
 
 function hasKernelLock(): boolean {
   const outcome = takeKernelLock(join(mkdtempSync(join(tmpdir(), "blumfeld-lock-")), ".lock"));
+  if (typeof outcome === "object") closeSync(outcome.descriptor);
   return typeof outcome === "object";
 }
 

@@ -33,7 +33,7 @@ import { directoryIdentity } from "./directory-identity.ts";
 import { isPageCacheBusy, isPageCacheCongested } from "./dirty-pages.ts";
 import { diskFailure } from "./disk-failure.ts";
 import { lockHolder, takeLock } from "./file-lock.ts";
-import { renamePatiently, renamePatientlyAsync } from "./refused-rename.ts";
+import { removePatiently, removePatientlyAsync, renamePatiently, renamePatientlyAsync } from "./refused-rename.ts";
 import { syncDirectory, syncDirectoryAsync } from "./sync-directory.ts";
 import { type OpenMode, SystemFile } from "./system-file.ts";
 import { removeTree, Unlinker } from "./unlink.ts";
@@ -107,12 +107,14 @@ export class FileDisk implements Disk {
   }
 
   removeFile(path: string): void {
-    attempt(path, "remove", () => this.unlinker.file(path));
+    attempt(path, "remove", () =>
+      removePatiently({ path, descriptors: this.descriptors }, () => this.unlinker.file(path)),
+    );
   }
 
   async removeAsync(path: string): Promise<void> {
     try {
-      await removeTree(path);
+      await removePatientlyAsync({ path, descriptors: this.descriptors }, removeTree);
     } catch (error) {
       throw diskFailure(error, path, "remove");
     }

@@ -1,6 +1,6 @@
 // Tests a process that cannot use the operating system's lock. It has to tell from the lock file alone whether another process holds the lock. This must also
 // work if the other process does use the operating system's lock.
-import { fstatSync, mkdtempSync, openSync, rmSync, utimesSync, writeFileSync } from "node:fs";
+import { fstatSync, mkdtempSync, openSync, readFileSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
@@ -13,7 +13,10 @@ let root: string;
 beforeEach(() => {
   root = mkdtempSync(join(tmpdir(), "blumfeld-lock-"));
 });
-afterEach(() => rmSync(root, { recursive: true }));
+afterEach(() => {
+  vi.restoreAllMocks();
+  rmSync(root, { recursive: true });
+});
 
 const elsewhere = `${process.pid} 12345 another-boot/pid:[1]`;
 
@@ -47,4 +50,37 @@ test("a holder of the system's lock in another container lives while it touches 
   });
   expect(takeLock(path)).toBeNull();
   waiting.mockRestore();
+});
+
+test("a quiet holder in another container lives if it responds to a question", () => {
+  const path = join(root, ".lock");
+  const respond = (): void => writeFileSync(path, `${elsewhere} kernel asked\n`);
+  respond();
+  const waiting = vi.spyOn(Atomics, "wait").mockImplementation(() => {
+    respond();
+    return "timed-out";
+  });
+  expect(takeLock(path)).toBeNull();
+  waiting.mockReturnValue("timed-out");
+  takeLock(path)!.release();
+});
+
+test("without waiting, the silence of a quiet holder counts from the question on", () => {
+  const path = join(root, ".lock");
+  writeFileSync(path, `${elsewhere} kernel asked\n`);
+  utimesSync(path, 1, 1);
+  expect(takeLock(path, 600_000)).toBeNull();
+  utimesSync(path, 1, 1);
+  takeLock(path, 600_000)!.release();
+});
+
+test("a silent holder is dead although another program has its process id", () => {
+  const path = join(root, ".lock");
+  const first = takeLock(path)!;
+  const place = readFileSync(path, "latin1").split(" ")[2];
+  first.release();
+  writeFileSync(path, `${process.ppid}  ${place}`);
+  expect(takeLock(path, 600_000)).toBeNull();
+  utimesSync(path, 1, 1);
+  takeLock(path, 600_000)!.release();
 });

@@ -1,17 +1,19 @@
 // The exclusive lock file of a log directory, Kafka's `.lock`. Uses a lock of the operating system where there is one (kernel-lock.ts). The file also describes
 // its holder, for error messages and for processes that cannot use the system's lock. Such a process decides by these fields whether the holder is alive:
 //
-//   process id, start time of that process, the boot and container where the id is valid, "kernel" if the holder has the system's lock, "touched"
+//   process id, start time of that process, the boot and container where the id is valid, "kernel" if the holder has the system's lock, "asked"
 //
-// A process id means nothing in another container, so the holder also touches the file regularly to show that it is alive.
+// A process id means nothing in another container, so the holder also shows that it is alive (lock-liveness.ts).
+
 import {
   closeSync,
   ftruncateSync,
   linkSync,
-  readFileSync,
+  readFile,
   readlinkSync,
   renameSync,
   statSync,
+  truncate,
   unlinkSync,
   utimes,
   writeFileSync,
@@ -19,18 +21,15 @@ import {
 } from "node:fs";
 import { hostname } from "node:os";
 import type { DiskLock } from "@blumfeld/core/base";
+import { fileRulesOf } from "../system/file-rules.ts";
 import { diskFailure } from "./disk-failure.ts";
 import { kernelLockPid, takeKernelLock } from "./kernel-lock.ts";
+import { isTouched, question, readText, respondsToQuestion, signEveryMs } from "./lock-liveness.ts";
 
-/** A process that holds the lock touches the lock file every `touchMs`. If it has not done so for `silentMsMax`, it counts as dead. */
-const touchMs = 1_000;
-const silentMsMax = 4_000;
-const lookMs = 100;
-
-/** The locks of this process, by path. The holder's process id alone could not distinguish two brokers in one process. */
-const heldHere = new Set<string>();
-/** One timer touches all of them, so that many locks wake an idle process no more often than one. */
-let touching: NodeJS.Timeout | undefined;
+/** The locks of this process by path, each with its sign of life. The holder's process id alone could not distinguish two brokers in one process. */
+const heldHere = new Map<string, () => void>();
+/** One timer serves all of them, so that many locks wake an idle process no more often than one. */
+let signing: NodeJS.Timeout | undefined;
 
 interface Holder {
   readonly pid: number;
@@ -41,39 +40,41 @@ interface Holder {
    */
   readonly place: string;
   readonly hasKernelLock: boolean;
-  /**
-   * Whether the holder touches the lock file regularly, to show that it is alive. In earlier versions, a holder that had the operating system's lock on the
-   * file did not touch it.
-   */
-  readonly isTouching: boolean;
+  /** How the holder shows that it is alive. Earlier versions with the system's lock touch the file, or give no sign. */
+  readonly sign: "touched" | "asked" | "none";
 }
 
 /** Takes the exclusive lock file at `path`; null if another process holds it. `silentMs`: see `Disk.lock`. */
 export function takeLock(path: string, silentMs?: number): DiskLock | null {
   if (heldHere.has(path)) return null;
   try {
-    const kernel = takeKernelLock(path);
+    const kernel = takeKernelLock(path, silentMs === undefined);
     if (kernel === "held") return null;
     if (kernel === "unsupported") return takeByText(path, silentMs);
     const { descriptor } = kernel;
-    const holder = holderOf(readText(path) ?? "");
-    if (holder !== null && !holder.hasKernelLock && isAlive(path, holder, silentMs)) {
-      closeSync(descriptor);
-      return null;
-    }
+    const own = ownText(true);
     try {
+      const holder = holderOf(readText(descriptor) ?? "");
+      if (holder !== null && !holder.hasKernelLock && isAlive(path, holder, silentMs)) {
+        closeSync(descriptor);
+        return null;
+      }
       ftruncateSync(descriptor, 0);
-      writeSync(descriptor, ownText(true), 0);
+      writeSync(descriptor, own, 0);
     } catch (error) {
       // Otherwise the next attempt would find the lock held, even after a full disk has got room.
       closeSync(descriptor);
       throw error;
     }
-    return held(path, () => {
-      // When the lock is released, its file is not deleted, as in Kafka: otherwise one process could lock the old file and another a new one.
-      ftruncateSync(descriptor, 0);
-      closeSync(descriptor);
-    });
+    return held(
+      path,
+      () => respond(path, own),
+      () => {
+        // When the lock is released, its file is not deleted, as in Kafka: otherwise one process could lock the old file and another a new one.
+        ftruncateSync(descriptor, 0);
+        closeSync(descriptor);
+      },
+    );
   } catch (error) {
     throw diskFailure(error, path, "lock");
   }
@@ -81,26 +82,26 @@ export function takeLock(path: string, silentMs?: number): DiskLock | null {
 
 /** The holder of the lock file, for an error message; null if the file does not name it. */
 export function lockHolder(path: string): string | null {
+  if (heldHere.has(path)) return "this process";
   const holder = holderOf(readText(path) ?? "");
   if (holder === null) {
     const pid = readText(path) === null ? 0 : kernelLockPid(path);
     return pid === 0 ? null : `process ${pid}`;
   }
-  if (holder.pid === process.pid && heldHere.has(path)) return "this process";
   const isElsewhere = holder.place !== "" && holder.place !== ownPlace();
   return `process ${holder.pid}${isElsewhere ? " of another container or machine" : ""}`;
 }
 
-function held(path: string, free: () => void): DiskLock {
-  if (heldHere.size === 0) touching = setInterval(touchAll, touchMs).unref();
-  heldHere.add(path);
+function held(path: string, sign: () => void, free: () => void): DiskLock {
+  if (heldHere.size === 0) signing = setInterval(signAll, signEveryMs).unref();
+  heldHere.set(path, sign);
   let isReleased = false;
   return {
     release(): void {
       if (isReleased) return;
       isReleased = true;
       heldHere.delete(path);
-      if (heldHere.size === 0) clearInterval(touching);
+      if (heldHere.size === 0) clearInterval(signing);
       free();
     },
   };
@@ -110,9 +111,13 @@ function takeByText(path: string, silentMs?: number): DiskLock | null {
   const own = ownText(false);
   for (let attempt = 0; attempt < 3; attempt++) {
     if (writeNew(path, own)) {
-      return held(path, () => {
-        if (readText(path) === own) unlinkSync(path);
-      });
+      return held(
+        path,
+        () => touch(path),
+        () => {
+          if (readText(path)?.startsWith(own)) unlinkSync(path);
+        },
+      );
     }
     if (isHeldBySystem(path)) return null;
     const text = readText(path);
@@ -124,10 +129,23 @@ function takeByText(path: string, silentMs?: number): DiskLock | null {
   return null;
 }
 
-function touchAll(): void {
+function signAll(): void {
+  for (const sign of heldHere.values()) sign();
+}
+
+function touch(path: string): void {
   const now = new Date();
   // Errors are ignored here: if the device fails, the next write of records fails too and reports it.
-  for (const path of heldHere) utimes(path, now, now, () => {});
+  utimes(path, now, now, () => {});
+}
+
+/** Removes another process's question. Opens the file anew, because a network file system may cache an open one. */
+function respond(path: string, own: string): void {
+  if (fileRulesOf().openLock?.isMandatory) return;
+  readFile(path, "latin1", (error, text) => {
+    // Errors are ignored for the same reason as in `touch`.
+    if (error === null && text.startsWith(own + question) && heldHere.has(path)) truncate(path, own.length, () => {});
+  });
 }
 
 function writeNew(path: string, text: string): boolean {
@@ -140,31 +158,24 @@ function writeNew(path: string, text: string): boolean {
   }
 }
 
-function readText(path: string): string | null {
-  try {
-    return readFileSync(path, "latin1");
-  } catch {
-    return null;
-  }
-}
-
 function ownText(hasKernelLock: boolean): string {
-  return `${process.pid} ${processStart(process.pid)} ${ownPlace()}${hasKernelLock ? " kernel touched" : ""}\n`;
+  return `${process.pid} ${processStart(process.pid)} ${ownPlace()}${hasKernelLock ? " kernel asked" : ""}\n`;
 }
 
 function holderOf(text: string): Holder | null {
-  const [pidText, start = "", place = "", mark, touched] = text.trim().split(" ");
+  const [pidText, start = "", place = "", mark, word] = text.split("\n")[0]!.trim().split(" ");
   const pid = Number(pidText);
   if (!Number.isSafeInteger(pid) || pid <= 0) return null;
   const hasKernelLock = mark === "kernel";
-  return { pid, start, place, hasKernelLock, isTouching: !hasKernelLock || touched === "touched" };
+  const named = word === "touched" || word === "asked" ? word : "none";
+  return { pid, start, place, hasKernelLock, sign: hasKernelLock ? named : "touched" };
 }
 
-function isAlive(path: string, { isTouching, pid, place, start }: Holder, silentMs?: number): boolean {
-  // If the lock's holder runs in another container, or ran before the machine's last boot, its process id means nothing here. Then the holder counts as alive
-  // if it still touches the lock file regularly. Some earlier versions of Blumfeld never touch the file, so a holder of such a version always counts as alive.
-  if (place !== "" && place !== ownPlace())
-    return !isTouching || (silentMs === undefined ? isTouched(path) : Date.now() - statSync(path).mtimeMs < silentMs);
+function isAlive(path: string, { pid, place, sign, start }: Holder, silentMs?: number): boolean {
+  const givesSign = (): boolean =>
+    sign === "none" || (sign === "asked" ? respondsToQuestion : isTouched)(path, silentMs);
+  // If the lock's holder runs in another container, or ran before the machine's last boot, its process id means nothing here.
+  if (place !== "" && place !== ownPlace()) return givesSign();
   // `heldHere` has only the locks that this thread holds, by the paths that were given. So the holder is this process if it has the same start time. Otherwise
   // it was an earlier process with the same id: containers reuse ids.
   if (pid === process.pid) return start !== "" && start === processStart(pid);
@@ -174,21 +185,9 @@ function isAlive(path: string, { isTouching, pid, place, start }: Holder, silent
     if ((error as { code?: string }).code === "ESRCH") return false;
   }
   const startNow = processStart(pid);
-  return start === "" || startNow === "" || start === startNow;
-}
-
-/**
- * Waits until the process that holds the lock touches its file, which shows that it is alive, or until `silentMsMax` is over. Blocks the event loop: without
- * its log directory a node has nothing else to do.
- */
-function isTouched(path: string): boolean {
-  const before = statSync(path, { throwIfNoEntry: false })?.mtimeMs;
-  const sleeper = new Int32Array(new SharedArrayBuffer(4));
-  for (let waitedMs = 0; waitedMs < silentMsMax; waitedMs += lookMs) {
-    Atomics.wait(sleeper, 0, 0, lookMs);
-    if (statSync(path, { throwIfNoEntry: false })?.mtimeMs !== before) return true;
-  }
-  return false;
+  if (start !== "" && startNow !== "") return start === startNow;
+  // Only Linux tells the start time. Elsewhere, the id may belong to another program by now.
+  return place === "" || givesSign();
 }
 
 /** The process's start time: the 22nd field of /proc/PID/stat. Empty if there is no such file. */
@@ -220,7 +219,7 @@ function removeStale(path: string, expected: string): void {
   } catch {
     return;
   }
-  if (readText(aside) !== expected) {
+  if (readText(aside)?.replaceAll(question, "") !== expected.replaceAll(question, "")) {
     try {
       linkSync(aside, path);
     } catch {

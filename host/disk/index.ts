@@ -3,4 +3,6 @@ export { awaitLock } from "./await-lock.ts";
 export { brokerDisk, descriptorCountMaxDefault, FileDisk, type FileDiskOptions } from "./file-disk.ts";
 export { MemoryDisk, type MemoryDiskOptions } from "./memory-disk.ts";
 export { realPath } from "./real-path.ts";
+export { renameFile, renameFileAsync } from "./refused-rename.ts";
+export { fileRulesIn, hasExactName } from "./spelling.ts";
 export { syncDirectoryAsync } from "./sync-directory.ts";

@@ -1,9 +1,13 @@
 // A lock on a whole file, held by the operating system and released when the process ends, across containers and hosts. This lock and the one that Java's
-// FileChannel.tryLock takes exclude each other. On macOS open(2) takes the lock. On Linux Node.js has no call for it, so the optional package koffi calls
-// fcntl. The lock belongs to the descriptor, not to the process: two brokers in one process exclude each other, and other uses of the file do not release it.
+// FileChannel.tryLock takes exclude each other. On macOS and Windows, opening the file takes the lock. On Linux Node.js has no call for it, so the optional
+// package koffi calls fcntl.
+// The lock belongs to the descriptor, not to the process: two brokers in one process exclude each other, and other uses of the file do not release it.
+
 import { closeSync, constants, fstatSync, openSync, statSync } from "node:fs";
 import { endianness } from "node:os";
 import { requireInstalled } from "@blumfeld/core/base";
+import { fileRulesOf, type OpenLock } from "../system/file-rules.ts";
+import { block, pausesMs } from "./refused-rename.ts";
 
 /**
  * The descriptor that now has the lock, or why there is none. "held": another descriptor has the lock. "unsupported": the system, the file system or this
@@ -21,8 +25,6 @@ const setLockCommand = 37;
 const writeLock = 1;
 const flockBytes = 32;
 const flockPidAt = 24;
-/** The flags O_EXLOCK and O_NONBLOCK of open(2) on macOS. */
-const darwinLockFlags = 0x20 | 0x4;
 
 interface LinuxLocks {
   set(descriptor: number): "taken" | "held" | "unsupported";
@@ -33,9 +35,11 @@ interface LinuxLocks {
 let linuxLocks: LinuxLocks | null = null;
 
 /** Takes the system's lock on the file at `path`, which is created if it is missing. Throws the system's error if the file cannot be opened. */
-export function takeKernelLock(path: string): KernelLockOutcome {
+export function takeKernelLock(path: string, mayWait = false): KernelLockOutcome {
+  const { openLock } = fileRulesOf();
+  if (openLock?.isMandatory) return takeMandatoryLock(path, openLock, mayWait);
   for (;;) {
-    const descriptor = process.platform === "darwin" ? openLocked(path) : openAndLock(path);
+    const descriptor = openLock === null ? openAndLock(path) : openLocked(path, openLock);
     if (typeof descriptor !== "number") return descriptor;
     // The previous holder may have removed the file after it was opened here. This lock is then on a file that no other process finds, so try again with the
     // new file.
@@ -59,12 +63,29 @@ export function kernelLockPid(path: string): number {
   }
 }
 
-function openLocked(path: string): number | "held" | "unsupported" {
+function takeMandatoryLock(path: string, lock: OpenLock, mayWait: boolean): KernelLockOutcome {
+  let descriptor = openLocked(path, lock);
+  // A virus scanner that reads the file looks like a holder for a moment.
+  for (const pauseMs of mayWait ? pausesMs : []) {
+    if (descriptor !== "held") break;
+    block(pauseMs);
+    descriptor = openLocked(path, lock);
+  }
+  if (typeof descriptor !== "number") return descriptor;
+  // A runtime or a file system that ignores the flag would let everybody have the lock.
+  const second = openLocked(path, lock);
+  if (typeof second !== "number") return { descriptor };
+  closeSync(second);
+  closeSync(descriptor);
+  return "unsupported";
+}
+
+function openLocked(path: string, { flags, heldCode }: OpenLock): number | "held" | "unsupported" {
   try {
-    return openSync(path, constants.O_RDWR | constants.O_CREAT | darwinLockFlags, 0o644);
+    return openSync(path, constants.O_RDWR | constants.O_CREAT | flags, 0o644);
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
-    if (code === "EAGAIN") return "held";
+    if (code === heldCode) return "held";
     if (code === "ENOTSUP" || code === "EOPNOTSUPP") return "unsupported";
     throw error;
   }

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { Descriptors } from "./descriptors.ts";
 import { OpenFile } from "./open-file.ts";
-import { renamePatiently, renamePatientlyAsync } from "./refused-rename.ts";
+import { removePatiently, removePatientlyAsync, renamePatiently, renamePatientlyAsync } from "./refused-rename.ts";
 
 const { dirname: folder, filename: file } = import.meta;
 
@@ -36,4 +36,19 @@ describe.each(["now", "on the thread pool"])("a rename %s", (mode) => {
     files[0]!.end();
     for (const opened of files) opened.close();
   });
+});
+
+test.each([removePatiently, removePatientlyAsync])("only Windows repeats a refused removal (%#)", async (remove) => {
+  const closed: string[] = [];
+  const descriptors = {
+    closeIdle: (isMeant: (path: string) => boolean) => void closed.push(...["a/b", "ab"].filter(isMeant)),
+  };
+  const failing = async (platform: string, ...codes: string[]) =>
+    remove({ path: "a", platform, descriptors }, () => {
+      const code = codes.shift();
+      throw Object.assign(new Error(code), { code });
+    });
+  await expect(failing("linux", "EPERM", "EIO")).rejects.toThrow("EPERM");
+  await expect(failing("win32", "EBUSY", "ENOTEMPTY", "EIO")).rejects.toThrow("EIO");
+  expect(closed).toEqual(["a/b", "a/b"]);
 });

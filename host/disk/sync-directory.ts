@@ -1,5 +1,6 @@
 // Syncs a directory, so that a new name in it survives a power failure. Every directory sync of the project goes through
 // this file. Where the system cannot sync directories, names are as durable as the file system makes them by itself.
+import { fileRulesOf } from "../system/file-rules.ts";
 import { syncPath, syncPathAsync } from "./sync-path.ts";
 
 /** Returns when the names in the directory are on the device. Throws the system's error. */
@@ -16,13 +17,8 @@ export function syncDirectoryAsync(path: string): Promise<void> {
   return syncPathAsync(path, "r").catch(throwUnlessUnsupported);
 }
 
-/** What file systems without a sync for directories answer: some network, FUSE and virtual machines' shared folders. */
-const unsupported = ["EINVAL", "ENOTSUP", "ENOSYS"];
-/** Windows syncs only what is open for writing (EPERM), and its network drives refuse directories (EISDIR). */
-const unsupportedOnWindows = [...unsupported, "EPERM", "EISDIR"];
-
 function throwUnlessUnsupported(error: unknown): void {
   const { code = "", syscall } = error as NodeJS.ErrnoException;
-  const codes = process.platform === "win32" ? unsupportedOnWindows : unsupported;
+  const codes = fileRulesOf().noDirectorySyncCodes;
   if (syscall !== "fsync" || !codes.includes(code)) throw error;
 }

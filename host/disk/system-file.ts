@@ -15,6 +15,7 @@ import {
 } from "node:fs";
 import { dirname } from "node:path";
 import { DiskError, type DiskFile, type FileBytes, mebibyte } from "@blumfeld/core/base";
+import { fileRulesOf } from "../system/file-rules.ts";
 import type { Descriptors } from "./descriptors.ts";
 import { diskFailure } from "./disk-failure.ts";
 import { OpenFile } from "./open-file.ts";
@@ -138,7 +139,7 @@ export class SystemFile implements DiskFile {
 
   /** Windows syncs a file only through a descriptor that may write. */
   private needsWritableDescriptor(): boolean {
-    return this.flagsAgain === constants.O_RDONLY && process.platform === "win32";
+    return this.flagsAgain === constants.O_RDONLY && fileRulesOf().syncNeedsWriteAccess;
   }
 
   truncate(sizeBytes: number): void {
@@ -177,6 +178,8 @@ export class SystemFile implements DiskFile {
   }
 
   lend(position: number, length: number, isCached: boolean): FileBytes | null {
+    // A truncation could not replace the file while a connection has it open.
+    if (fileRulesOf().pinsOpenFiles) return null;
     const lent = this.acquire().lend(this.path, position, length, isCached);
     if (lent !== null) this.lentEnd = Math.max(this.lentEnd, position + length);
     return lent;

@@ -5,6 +5,7 @@
 import { close, closeSync, lstatSync, openSync, renameSync, statSync, unlinkSync } from "node:fs";
 import { lstat, readdir, rmdir, unlink } from "node:fs/promises";
 import { mebibyte } from "@blumfeld/core/base";
+import { fileRulesOf } from "../system/file-rules.ts";
 
 /**
  * For a file of at least this size, the thread pool frees the space on the disk. That needs an open descriptor. For smaller files, opening a descriptor takes
@@ -29,14 +30,14 @@ export class Unlinker {
    * every few seconds, and freeing a single block can wait for a busy device.
    */
   rename(from: string, to: string): void {
-    // Windows cannot replace a file that is open.
-    const isReplaced = process.platform !== "win32" && lstatSync(to, { throwIfNoEntry: false })?.isFile() === true;
+    const isReplaced = lstatSync(to, { throwIfNoEntry: false })?.isFile() === true;
     if (isReplaced) this.releaseLater(to, () => renameSync(from, to));
     else renameSync(from, to);
   }
 
   private releaseLater(path: string, removeName: () => void): void {
-    const descriptor = this.waiting.length < releaseCountMax ? openToHold(path) : null;
+    const mayHold = !fileRulesOf().pinsOpenFiles && this.waiting.length < releaseCountMax;
+    const descriptor = mayHold ? openToHold(path) : null;
     if (descriptor === null) return removeName();
     try {
       removeName();

@@ -9,7 +9,6 @@ import {
   openSync,
   readSync,
   realpathSync,
-  renameSync,
   rmSync,
   statSync,
   writeFileSync,
@@ -17,6 +16,7 @@ import {
 import { dirname } from "node:path";
 import { mebibyte } from "@blumfeld/core/base";
 import { FileDisk } from "../disk/index.ts";
+import { renameFile } from "../disk/refused-rename.ts";
 
 /** The largest file that is read. No key file is larger than this. */
 const secretFileBytesMax = mebibyte;
@@ -63,7 +63,7 @@ export function replaceSecretFile(path: string, text: string): void {
     writeFileSync(draft, text, { mode: 0o600, flush: true });
     if (process.getuid?.() === 0) chownSync(draft, uid, gid);
     if (!isNew) chmodSync(draft, mode);
-    renameSync(draft, file);
+    renameFile(draft, file);
     new FileDisk().syncDirectory(dirname(file));
   } finally {
     rmSync(draft, { force: true });

@@ -2,13 +2,14 @@
 // user. Passwords are only in these files, which only their owner can read.
 
 import { randomBytes } from "node:crypto";
-import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import { type Acl, aclOperations, aclResourceTypes } from "@blumfeld/client";
 import type { Logger } from "@blumfeld/core/base";
 import { formatProperties, parseProperties } from "@blumfeld/core/model/settings";
 import { parseJaas, scramLoginModule, serviceResources } from "@blumfeld/core/security";
+import { renameFile } from "@blumfeld/host/disk";
 import { systemClock, systemTimers } from "@blumfeld/host/process";
 import { replaceSecretFile } from "@blumfeld/host/security";
 import { protectingEntries } from "@blumfeld/operations/access/protection";
@@ -74,7 +75,7 @@ export async function openSecureFolder(path: string, node: SecureNode, nowMs: nu
     const renewed = await renewedAuthority(authority, atMs);
     if (renewed !== null) {
       writeFileSync(join(path, "ca.pem.new"), renewed.authority.certificate);
-      renameSync(join(path, "ca.pem.new"), join(path, "ca.pem"));
+      renameFile(join(path, "ca.pem.new"), join(path, "ca.pem"));
       authority = renewed.authority;
       const end = new Date(renewed.formerEndMs).toISOString();
       warnings.push(`${join(path, "ca.pem")} is renewed. Replace its copies and restart its users before ${end}`);
@@ -82,7 +83,7 @@ export async function openSecureFolder(path: string, node: SecureNode, nowMs: nu
     const broker = await createBrokerCertificate(authority, hosts, atMs);
     // Running services read the file at any moment, and must not find half of it.
     writeSecret(path, "broker.pem.new", broker.privateKey + broker.certificate + (optionalText(path, crossName) ?? ""));
-    renameSync(join(path, "broker.pem.new"), join(path, "broker.pem"));
+    renameFile(join(path, "broker.pem.new"), join(path, "broker.pem"));
   };
   await issue(nowMs);
   const passwords = new Map(users.map((name) => [name, readPassword(path, name)]));

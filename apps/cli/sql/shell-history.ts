@@ -1,7 +1,9 @@
 // The statements that were typed at the prompt. They are kept in a file, one on each line, the newest first.
+
 import { randomUUID } from "node:crypto";
-import { mkdirSync, readFileSync, realpathSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, realpathSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { renameFile } from "@blumfeld/host/disk";
 import { profilePath } from "@blumfeld/terminal/connection/profile-file";
 import type { CliIo } from "@blumfeld/terminal/io";
 
@@ -75,7 +77,7 @@ function replaceFile(path: string, text: string): void {
   const temporary = `${target}.${randomUUID()}`;
   try {
     writeFileSync(temporary, text, { mode: 0o600, flag: "wx", flush: true });
-    renameSync(temporary, target);
+    renameFile(temporary, target);
   } finally {
     rmSync(temporary, { force: true });
   }

@@ -11,7 +11,7 @@
 // task withdraws it. A notice's *subject* is the key that identifies it.
 
 import { lstatSync, type Stats } from "node:fs";
-import { copyFile, mkdir, readdir, rename, rm } from "node:fs/promises";
+import { copyFile, mkdir, readdir, rm } from "node:fs/promises";
 import { basename, join, parse } from "node:path";
 import {
   RecordFailure,
@@ -23,6 +23,7 @@ import {
 } from "@blumfeld/connect";
 import { sleep } from "@blumfeld/core/base";
 import { javaRegExp } from "@blumfeld/core/java";
+import { renameFileAsync } from "@blumfeld/host/disk";
 import { systemTimers } from "@blumfeld/host/process";
 import { ScanMarks } from "./scan-marks.ts";
 import { type Row, rowConverter } from "./schemas.ts";
@@ -294,7 +295,7 @@ async function move(path: string, folder: string): Promise<void> {
   let target = join(folder, basename(path));
   for (let number = 1; statOf(target); number++) target = join(folder, `${basename(path)}.${number}`);
   try {
-    await rename(path, target);
+    await renameFileAsync(path, target);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== "EXDEV") throw error;
     await copyFile(path, target);

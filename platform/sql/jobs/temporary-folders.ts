@@ -2,7 +2,9 @@
 //
 // Beside each folder is a lock file, which the process holds for as long as it uses the folder. So a folder whose lock is free belongs to no living process,
 // also if several containers share the directory.
+
 import type { Disk, DiskLock, Logger, Random } from "@blumfeld/core/base";
+import { fileRulesOf } from "@blumfeld/host/system";
 
 const namePattern = /^blumfeld-sql-[0-9a-f]{32}\.lock$/;
 
@@ -74,6 +76,8 @@ export class TemporaryFolders {
     const { disk } = this.#options;
     try {
       await disk.removeAsync(path);
+      // Windows deletes no file that is locked.
+      if (fileRulesOf().openLock?.isMandatory) lock.release();
       // Without its lock file, no process would find the folder again. So remove this file last.
       await disk.removeAsync(`${path}.lock`);
     } finally {

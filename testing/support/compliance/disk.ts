@@ -6,6 +6,8 @@ export interface DiskUnderTest {
   readonly disk: Disk;
   /** An empty directory for this test only. */
   readonly root: string;
+  /** False if the disk must refuse to lend bytes, because it cannot replace an open file. */
+  readonly mayLend?: boolean;
   dispose(): void;
 }
 
@@ -158,6 +160,10 @@ export function diskCompliance(name: string, factory: () => DiskUnderTest): void
       if (file.lend === undefined) return;
       const lend = (position: number, length: number): FileBytes | null => file.lend!(position, length, true);
       const first = [lend(0, 300_000), lend(100_001, 150_000)];
+      if (under.mayLend === false) {
+        expect(first).toEqual([null, null]);
+        return file.close();
+      }
       file.truncate(100_000);
       file.write([Buffer.alloc(200_000, "x")], 100_000);
       const second = lend(50_000, 200_000);

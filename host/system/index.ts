@@ -1,0 +1,3 @@
+// The rules in which Linux, macOS and Windows differ.
+export { fittedName, foldedName, isUsableName, nameBytesMax, percentEscaped, usableName } from "./file-names.ts";
+export { type FileRules, fileRulesOf } from "./file-rules.ts";
