@@ -2,6 +2,7 @@ import type { DiskError } from "@blumfeld/core/base";
 import { diskCompliance } from "@blumfeld/testing/support/compliance/disk.ts";
 import { describe, expect, test } from "vitest";
 import { FaultyDisk } from "./faulty-disk.ts";
+import { drawnDisk } from "./system-rules.ts";
 
 diskCompliance("a faulty disk on a good day", () => {
   const disk = new FaultyDisk();
@@ -123,5 +124,36 @@ describe("a faulty disk", () => {
     disk.crash();
     expect(codeOf(() => file.sizeBytes())).toBe("EBADF");
     expect(disk.readFile("/d/f").toString()).toBe("safe lost!?");
+  });
+});
+
+describe.each([
+  { seed: 3, platform: "linux", found: [false, false], forbidden: "none", inUse: "none" },
+  { seed: 4, platform: "darwin", found: [true, true], forbidden: "none", inUse: "none" },
+  { seed: 5, platform: "win32", found: [true, false], forbidden: "EINVAL", inUse: "EPERM" },
+])("the rules of $platform", ({ forbidden, found, inUse, seed }) => {
+  test("for names", () => {
+    const disk = new FaultyDisk(drawnDisk(seed));
+    disk.makeDirectory("/d/Caf\u00e9");
+    expect(["/D/CAF\u00c9", "/d/Cafe\u0301"].map((path) => disk.status(path) !== null)).toEqual(found);
+    expect(disk.listDirectory("/d")).toEqual([{ name: "Caf\u00e9", isDirectory: true }]);
+    disk.lock("/d/lock");
+    expect(disk.lock("/d/LOCK") === null).toBe(found[0]);
+    expect(codeOf(() => disk.open("/d/<18", "create"))).toBe(forbidden);
+    expect(codeOf(() => disk.makeDirectory(`/${"a".repeat(255)}`))).toBe("none");
+    expect(codeOf(() => disk.makeDirectory(`/${"a".repeat(256)}`))).toBe("ENAMETOOLONG");
+  });
+
+  test.each([
+    ["/d", "/e"],
+    ["/new", "/d/file"],
+  ])("for renaming %s to %s while the file is in use", async (from, to) => {
+    const disk = new FaultyDisk(drawnDisk(seed));
+    disk.makeDirectory("/d");
+    disk.open("/new", "create");
+    const syncing = disk.open("/d/file", "create").syncAsync();
+    expect(codeOf(() => disk.rename(from, to))).toBe(inUse);
+    await syncing;
+    expect(codeOf(() => disk.rename(from, to))).toBe(inUse === "none" ? "ENOENT" : "none");
   });
 });

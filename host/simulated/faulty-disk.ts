@@ -13,14 +13,16 @@ import {
   DiskError,
   type DiskFile,
   type DiskLock,
-  type FileBytes,
   type FileStatus,
   seededRandom,
 } from "@blumfeld/core/base";
 import { namesOf } from "../disk/memory-disk.ts";
+import { foldedName } from "../system/file-names.ts";
+import { fileRulesOf } from "../system/file-rules.ts";
 import { FaultyContent, type LostWrites } from "./faulty-content.ts";
 import { FaultyDirectory, type LostNames, type Node } from "./faulty-directory.ts";
-import { lentCopy } from "./lent-copy.ts";
+import { FaultyFile } from "./faulty-file.ts";
+import { SystemRules } from "./system-rules.ts";
 
 export type FaultyOperation = "read" | "write" | "sync" | "rename" | "remove" | "open" | "truncate";
 export type DelayedOperation = FaultyOperation | "sync directory";
@@ -38,6 +40,8 @@ export interface DiskFaults {
 
 export interface FaultyDiskOptions {
   readonly seed?: number;
+  /** The system whose rules for names and renames hold: "linux" (the default), "darwin" or "win32". */
+  readonly platform?: string;
   /** The total size of all files. A write beyond it fails with ENOSPC after writing as much as fits. */
   readonly bytesMax?: number;
   readonly wallMs?: () => number;
@@ -64,6 +68,7 @@ export class FaultyDisk implements Disk {
   operationCount = 0;
   readonly options: FaultyDiskOptions;
   readonly random: ReturnType<typeof seededRandom>;
+  readonly rules: SystemRules;
   private readonly root = new FaultyDirectory();
   private readonly locks = new Set<string>();
   private readonly planned: { operation: FaultyOperation; path: RegExp; code: string }[] = [];
@@ -73,6 +78,7 @@ export class FaultyDisk implements Disk {
 
   constructor(options: FaultyDiskOptions = {}) {
     this.options = options;
+    this.rules = new SystemRules(options.platform ?? "linux");
     this.random = seededRandom(options.seed ?? 1);
     this.bytesMax = options.bytesMax ?? Number.POSITIVE_INFINITY;
   }
@@ -95,6 +101,7 @@ export class FaultyDisk implements Disk {
   crash({ writes = "none", names = "none" }: CrashOptions = {}): void {
     this.root.crash(names, writes, this.random);
     this.locks.clear();
+    this.rules.closeAll();
     this.planned.length = 0;
     this.life++;
     this.crashAt = Number.POSITIVE_INFINITY;
@@ -138,8 +145,9 @@ export class FaultyDisk implements Disk {
   makeDirectory(path: string): void {
     let directory = this.root;
     for (const name of namesOf(path)) {
-      let node = directory.entries.get(name);
+      let node = this.childOf(directory, name);
       if (node === undefined) {
+        this.rules.checkName(name, path, "make directory");
         node = new FaultyDirectory();
         node.modifiedMs = this.wallMs();
         directory.change([name, node]);
@@ -178,6 +186,7 @@ export class FaultyDisk implements Disk {
     if (node === undefined) throw new DiskError("ENOENT", from, "rename");
     const target = this.place(to, "rename");
     if (target.node === node) return;
+    if (this.rules.refusesRename(node, target.node)) throw new DiskError("EPERM", from, "rename");
     if (target.node instanceof FaultyDirectory && node instanceof FaultyContent)
       throw new DiskError("EISDIR", to, "rename");
     if (target.node instanceof FaultyDirectory && target.node.entries.size > 0)
@@ -260,13 +269,14 @@ export class FaultyDisk implements Disk {
   }
 
   lock(path: string): DiskLock | null {
-    if (this.locks.has(path)) return null;
+    const key = foldedName(path, fileRulesOf(this.options.platform ?? "linux"));
+    if (this.locks.has(key)) return null;
     this.open(path, "append").close();
-    this.locks.add(path);
+    this.locks.add(key);
     const { life } = this;
     return {
       release: () => {
-        if (life === this.life && this.locks.delete(path) && this.find(path) !== null) this.removeFile(path);
+        if (life === this.life && this.locks.delete(key) && this.find(path) !== null) this.removeFile(path);
       },
     };
   }
@@ -339,7 +349,7 @@ export class FaultyDisk implements Disk {
   private find(path: string): Node | null {
     let node: Node = this.root;
     for (const name of namesOf(path)) {
-      const child: Node | undefined = node instanceof FaultyDirectory ? node.entries.get(name) : undefined;
+      const child: Node | undefined = node instanceof FaultyDirectory ? this.childOf(node, name) : undefined;
       if (child === undefined) return null;
       node = child;
     }
@@ -352,86 +362,17 @@ export class FaultyDisk implements Disk {
     if (name === undefined) throw new DiskError("EISDIR", path, operation);
     let directory = this.root;
     for (const parent of names) {
-      const node = directory.entries.get(parent);
+      const node = this.childOf(directory, parent);
       if (node === undefined) throw new DiskError("ENOENT", path, operation);
       if (node instanceof FaultyContent) throw new DiskError("ENOTDIR", path, operation);
       directory = node;
     }
-    return { directory, name, node: directory.entries.get(name) };
-  }
-}
-
-class FaultyFile implements DiskFile {
-  path: string;
-  private readonly disk: FaultyDisk;
-  private readonly content: FaultyContent;
-  private readonly isWritable: boolean;
-  private readonly life: number;
-  private isClosed = false;
-
-  constructor(disk: FaultyDisk, path: string, content: FaultyContent, isWritable: boolean) {
-    this.disk = disk;
-    this.path = path;
-    this.content = content;
-    this.isWritable = isWritable;
-    this.life = disk.lifeCount;
+    this.rules.checkName(name, path, operation);
+    const spelling = this.rules.spellingIn(directory, name);
+    return { directory, name: spelling, node: directory.entries.get(spelling) };
   }
 
-  sizeBytes(): number {
-    this.check(false);
-    return this.content.sizeBytes;
-  }
-  read(target: Uint8Array, position: number): number {
-    this.check(false);
-    this.disk.begin("read", this.path);
-    return this.content.read(target, position);
-  }
-  async readAsync(target: Uint8Array, position: number): Promise<number> {
-    this.check(false);
-    await this.disk.options.later?.("read", this.path);
-    this.disk.begin("read", this.path);
-    return this.content.read(target, position);
-  }
-  write(chunks: readonly Uint8Array[], position: number): void {
-    this.check(true);
-    this.disk.writeContent(this.content, this.path, chunks, position);
-  }
-  async writeAsync(chunks: readonly Uint8Array[], position: number): Promise<void> {
-    this.check(true);
-    await this.disk.options.later?.("write", this.path);
-    this.disk.writeContent(this.content, this.path, chunks, position);
-  }
-  sync(): void {
-    this.check(false);
-    this.disk.syncContent(this.content, this.path);
-  }
-  async syncAsync(): Promise<void> {
-    this.check(false);
-    await this.disk.options.later?.("sync", this.path);
-    this.disk.syncContent(this.content, this.path);
-  }
-  truncate(sizeBytes: number): void {
-    this.check(true);
-    this.disk.begin("truncate", this.path);
-    this.content.truncate(sizeBytes);
-  }
-  lend(position: number, length: number): FileBytes | null {
-    const bytes = Buffer.alloc(length);
-    return this.read(bytes, position) === length ? lentCopy(bytes) : null;
-  }
-  renameTo(path: string): void {
-    this.disk.rename(this.path, path);
-    this.path = path;
-  }
-  close(): void {
-    this.isClosed = true;
-  }
-  async closeAsync(): Promise<void> {
-    this.close();
-  }
-
-  private check(isWrite: boolean): void {
-    if (this.isClosed || this.life !== this.disk.lifeCount || (isWrite && !this.isWritable))
-      throw new DiskError("EBADF", this.path, "use");
+  private childOf(directory: FaultyDirectory, name: string): Node | undefined {
+    return directory.entries.get(this.rules.spellingIn(directory, name));
   }
 }

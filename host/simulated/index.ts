@@ -5,4 +5,5 @@ export type { LostWrites } from "./faulty-content.ts";
 export type { LostNames } from "./faulty-directory.ts";
 export { type CrashOptions, type DiskFaults, FaultyDisk, type FaultyDiskOptions } from "./faulty-disk.ts";
 export { type LinkedProcess, type LinkedWorld, SimConnection, SimLinks } from "./links.ts";
+export { drawnDisk } from "./system-rules.ts";
 export { type TimedProcess, VirtualTime } from "./virtual-time.ts";

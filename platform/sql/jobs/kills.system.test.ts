@@ -2,7 +2,7 @@
 // the system that the job reads and writes. The next process must go on so that nothing is lost, and with transactions nothing is repeated.
 import { type Random, seededRandom } from "@blumfeld/core/base";
 import { silentLogger } from "@blumfeld/host/logging";
-import { FaultyDisk, type TimedProcess, VirtualTime } from "@blumfeld/host/simulated";
+import { drawnDisk, FaultyDisk, type TimedProcess, VirtualTime } from "@blumfeld/host/simulated";
 import { simulatedThreads } from "@blumfeld/testing/support/sql-threads.ts";
 import { expect, test } from "vitest";
 import type { Connector, Sink, SinkTransaction, Source } from "../connectors/connector.ts";
@@ -47,7 +47,10 @@ class World {
   /** `seed` decides what a power failure leaves on the disk. The job itself always does the same steps. */
   constructor(seed: number) {
     this.random = seededRandom(1);
-    this.disk = new FaultyDisk({ seed, onOperation: (operation) => void (operation !== "read" && this.step()) });
+    this.disk = new FaultyDisk({
+      ...drawnDisk(seed),
+      onOperation: (operation) => void (operation !== "read" && this.step()),
+    });
   }
 
   step(process = this.process): void {

@@ -6,7 +6,7 @@ import { BrokerFixture } from "@blumfeld/broker/test-support/broker-fixture.ts";
 import { type Disk, seededRandom } from "@blumfeld/core/base";
 import { RecordBatchBuilder } from "@blumfeld/core/model";
 import { ApiKey } from "@blumfeld/core/protocol";
-import { FaultyDisk } from "@blumfeld/host/simulated";
+import { drawnDisk, FaultyDisk } from "@blumfeld/host/simulated";
 import { servedRecords } from "../../support/log/crash-run.ts";
 
 export interface PowerLossReport {
@@ -27,7 +27,7 @@ export async function runPowerLosses(options: {
   const random = seededRandom(options.seed);
   let syncs = 0;
   const disk = new FaultyDisk({
-    seed: options.seed,
+    ...drawnDisk(options.seed),
     // A sync takes time, as on a real device, so that several appends wait for the next sync.
     later: () => new Promise((resolve) => setTimeout(resolve, 1)),
     onOperation: (operation, path) => {

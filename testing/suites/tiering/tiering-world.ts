@@ -28,7 +28,7 @@ import {
   RemoteStorageError,
   remoteLogMetadataTopic,
 } from "@blumfeld/core/tiering";
-import { FaultyDisk } from "@blumfeld/host/simulated";
+import { drawnDisk, FaultyDisk } from "@blumfeld/host/simulated";
 import type { SimProcess, SimWorld } from "../../commands/sim/world.ts";
 
 export const topic = "t";
@@ -208,7 +208,7 @@ export class TieringWorld {
     this.metadata = new SlowMetadata(world, this.mood);
     this.storage = new SlowStorage(world, this.mood);
     this.disk = new FaultyDisk({
-      seed: world.random.uint32(),
+      ...drawnDisk(world.random.uint32()),
       wallMs: () => Math.floor(world.nowMs),
       // Disk operations of a killed process never complete.
       later: () => pause(world, this.diskMsMax, this.process),

@@ -8,7 +8,7 @@ import { DiskError, seededRandom } from "@blumfeld/core/base";
 import { readBatchRecords } from "@blumfeld/core/compression";
 import { type LogConfig, LogManager, logConfigDefaults, type PartitionLog } from "@blumfeld/core/log";
 import { batchDamage, iterateBatches, type Offset, partitionIndexOf, RecordBatchBuilder } from "@blumfeld/core/model";
-import { FaultyDisk, type LostNames, type LostWrites } from "@blumfeld/host/simulated";
+import { drawnDisk, FaultyDisk, type LostNames, type LostWrites } from "@blumfeld/host/simulated";
 import { manualTimers, quietLogger } from "./fixtures.ts";
 
 interface Written {
@@ -74,7 +74,7 @@ class CrashRun {
 
   constructor(seed: number) {
     this.random = seededRandom(seed);
-    this.disk = new FaultyDisk({ seed: seed ^ 0x5eed, wallMs: () => this.nowMs });
+    this.disk = new FaultyDisk({ ...drawnDisk(seed ^ 0x5eed), wallMs: () => this.nowMs });
     this.disk.makeDirectory(directory);
     this.disk.syncDirectory("/");
   }

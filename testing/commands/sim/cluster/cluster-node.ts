@@ -5,7 +5,7 @@ import type { Broker } from "@blumfeld/broker";
 import { MetadataNode } from "@blumfeld/broker/metadata";
 import { DiskError, type Uuid } from "@blumfeld/core/base";
 import { MetricRegistry } from "@blumfeld/host/metrics";
-import { type CrashOptions, FaultyDisk, type SimLinks } from "@blumfeld/host/simulated";
+import { type CrashOptions, drawnDisk, FaultyDisk, type SimLinks } from "@blumfeld/host/simulated";
 import { formatNode } from "blumfeld/format";
 import type { InitialControllers } from "blumfeld/format-options";
 import { type RunningNode, startNode } from "blumfeld/node";
@@ -118,7 +118,7 @@ export class ClusterNode {
   newDisk(): FaultyDisk {
     const { world } = this;
     return new FaultyDisk({
-      seed: world.random.uint32(),
+      ...drawnDisk(world.random.uint32()),
       wallMs: () => Math.floor(world.nowMs),
       isCongested: () => this.isDiskHung,
       later: () =>

@@ -43,7 +43,7 @@ import {
   type VoterEndpoint,
   writeSnapshotNow,
 } from "@blumfeld/core/quorum";
-import { FaultyDisk } from "@blumfeld/host/simulated";
+import { drawnDisk, FaultyDisk } from "@blumfeld/host/simulated";
 import { InvariantBroken, type SimProcess, type SimWorld } from "../world.ts";
 import { apply, formatRecord, type QuorumChecker } from "./checker.ts";
 import { nodeHooks } from "./node-hooks.ts";
@@ -118,7 +118,7 @@ export class QuorumNode {
   private newDisk(): FaultyDisk {
     const { world } = this.parts;
     return new FaultyDisk({
-      seed: world.random.uint32(),
+      ...drawnDisk(world.random.uint32()),
       wallMs: () => Math.floor(world.nowMs),
       later: () => new Promise((resolve) => world.at(world.random.fraction() * this.syncMsMax, this.process, resolve)),
       onOperation: (operation, path) => {
