@@ -2,17 +2,18 @@
 // row, so readers see each row exactly once. A file of lines may grow over several checkpoints. After a failure, it is cut to the length that it had at the
 // last checkpoint.
 
-import { existsSync } from "node:fs";
-import { type FileHandle, mkdir, open, readdir, rename, rm, writeFile } from "node:fs/promises";
+import { type FileHandle, mkdir, open, readdir, rm, writeFile } from "node:fs/promises";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { OneAtATimeUntilFailure, sum } from "@blumfeld/core/base";
-import { syncDirectoryAsync } from "@blumfeld/host/disk";
+import { hasExactName, renameFileAsync, syncDirectoryAsync } from "@blumfeld/host/disk";
+import { fileRulesOf } from "@blumfeld/host/system";
 import { SqlError } from "../../errors.ts";
 import { endOfInput, type RowKind } from "../../operators/index.ts";
 import type { Row } from "../../values/value.ts";
 import type { Sink, SinkHost } from "../connector.ts";
 import { filesOf } from "./file-source.ts";
 import type { FileTable } from "./file-table.ts";
+import { partitionFolder, partitionPath } from "./partition-folders.ts";
 
 /** An encoded row. `length` is about the number of bytes that it takes. */
 export interface FileRecord {
@@ -49,7 +50,8 @@ export interface FileWriting<Each extends FileRecord = Uint8Array> {
 }
 
 interface OpenFile<Each> {
-  readonly path: string;
+  /** The spelling of its folder is settled when the file is created. */
+  path: string;
   /** The file's folder inside the table's folder, such as `day=2026-01-31`. It stands for the values of the partition columns. */
   readonly folder: string;
   readonly sinceMs: number;
@@ -184,7 +186,7 @@ export class FileSink<Each extends FileRecord = Uint8Array> implements Sink {
     if (record === null) return;
     const texts = partitionOf(row);
     if (this.#last?.texts.every((text, at) => text === texts[at]) !== true)
-      this.#last = { texts, folder: this.#folderOf(texts) };
+      this.#last = { texts, folder: partitionPath(this.#table, texts) };
     const { folder } = this.#last;
     let file = this.#files.get(folder);
     if (file === undefined) {
@@ -217,7 +219,7 @@ export class FileSink<Each extends FileRecord = Uint8Array> implements Sink {
   }
 
   async prepare(): Promise<Uint8Array | null> {
-    const { inactivityMs, path, rollMs } = this.#table;
+    const { commit, inactivityMs, path, rollMs } = this.#table;
     const nowMs = this.#now();
     const isEnding = this.#watermark === endOfInput;
     const due = this.#takeDuePartitions(isEnding, nowMs);
@@ -228,6 +230,8 @@ export class FileSink<Each extends FileRecord = Uint8Array> implements Sink {
       if (isEnding || isOld || this.#writing.encoderFor !== undefined || due.has(file.folder)) this.#roll(file);
     }
     await this.#write();
+    for (const partition of due)
+      this.#markers.push(join(relative(path, await this.#folderOf(partition)), commit!.fileName));
     for (const { handle } of this.#files.values()) await handle?.sync();
     this.#complete.push(...this.#ended.splice(0));
     if (isEnding && this.#writing.overwrites !== undefined) this.#replaced ??= await this.#oldFiles();
@@ -271,11 +275,9 @@ export class FileSink<Each extends FileRecord = Uint8Array> implements Sink {
     this.#files.clear();
   }
 
-  #folderOf(texts: readonly (string | null)[]): string {
-    const { nullPartition, partitionNames } = this.#table;
-    return texts
-      .map((text, at) => `${partitionNames[at]}=${text === null ? nullPartition : folderName(text)}`)
-      .join("/");
+  #folderOf(partition: string): Promise<string> {
+    const disk = { rules: fileRulesOf(), hasExactName, makeFolder: (path: string) => this.#makeFolder(path) };
+    return partitionFolder(disk, this.#table.path, partition);
   }
 
   #newFile(path: string, folder: string): OpenFile<Each> {
@@ -322,7 +324,6 @@ export class FileSink<Each extends FileRecord = Uint8Array> implements Sink {
     for (const [folder, timeMs] of this.#pending) {
       if (commit === null || !(isEnding || commit.isDue(timeMs, nowMs, this.#watermark))) continue;
       this.#pending.delete(folder);
-      this.#markers.push(join(folder, commit.fileName));
       due.add(folder);
     }
     return due;
@@ -333,11 +334,10 @@ export class FileSink<Each extends FileRecord = Uint8Array> implements Sink {
     const { path, pattern } = this.#table;
     const { always } = this.#writing.overwrites!;
     const folders = new Set(this.#complete.map((file) => dirname(file)));
-    if (always !== null) folders.add(join(path, this.#folderOf(always)));
+    if (always !== null) folders.add(await this.#folderOf(partitionPath(this.#table, always)));
     const old = new Set<string>();
     for (const folder of folders)
-      if (existsSync(folder))
-        for (const file of await filesOf({ path: folder, pattern })) old.add(relative(path, file));
+      for (const file of await filesOf({ path: folder, pattern })) old.add(relative(path, file));
     return [...old];
   }
 
@@ -359,6 +359,7 @@ export class FileSink<Each extends FileRecord = Uint8Array> implements Sink {
     file.joinedCount = 0;
     const pieces = await file.encode(records, isLast);
     if (file.handle === null) {
+      file.path = join(await this.#folderOf(file.folder), basename(file.path));
       await this.#makeFolder(dirname(file.path));
       file.handle = await open(await this.#checked(file.path), "w");
       this.#changedFolders.add(dirname(file.path));
@@ -374,7 +375,7 @@ export class FileSink<Each extends FileRecord = Uint8Array> implements Sink {
   /** Gives a complete file its visible name. After a failure, the file may have it already. */
   async #show(path: string): Promise<void> {
     const shown = join(dirname(path), basename(path).slice(1));
-    await rename(await this.#checked(path), shown).catch((error: NodeJS.ErrnoException) => {
+    await renameFileAsync(await this.#checked(path), shown).catch((error: NodeJS.ErrnoException) => {
       if (error.code !== "ENOENT") throw error;
     });
     this.#changedFolders.add(dirname(path));
@@ -406,11 +407,4 @@ export class FileSink<Each extends FileRecord = Uint8Array> implements Sink {
       });
     }
   }
-}
-
-/** Escapes a partition value for the name of a folder, as Hive does. */
-function folderName(text: string): string {
-  return text.replace(/[\p{Cc}"#%'*/:=?\\{[\]^]/gu, (character) =>
-    [...Buffer.from(character)].map((byte) => `%${byte.toString(16).toUpperCase().padStart(2, "0")}`).join(""),
-  );
 }

@@ -2,6 +2,7 @@
 
 import { readdir, stat } from "node:fs/promises";
 import { basename, join, relative, sep } from "node:path";
+import { unescape as unescapeLeniently } from "node:querystring";
 import { sleep } from "@blumfeld/core/base";
 import { SqlError } from "../../errors.ts";
 import type { RowTaker } from "../../formats/format.ts";
@@ -71,14 +72,18 @@ export class FileSource implements Source {
   }
 }
 
+const unescaped = (text: string): string => decodeURIComponent(text.replace(/%(?![0-9a-f]{2})/gi, "%25"));
+
 /** The texts of the partition columns, from the names of the folders in a file's path, such as `day=2026-01-31`. */
 function partitionTexts(path: string, nullPartition: string): Map<string, string | null> {
   const texts = new Map<string, string | null>();
   for (const folder of path.split(sep).slice(0, -1)) {
     const equals = folder.indexOf("=");
     if (equals < 0) continue;
-    const value = decodeURIComponent(folder.slice(equals + 1).replace(/%(?![0-9a-f]{2})/gi, "%25"));
-    texts.set(folder.slice(0, equals), value === nullPartition ? null : value);
+    const value = unescaped(folder.slice(equals + 1));
+    const column = folder.slice(0, equals);
+    // A percent sign in the name of a column is written as it is.
+    for (const name of [unescapeLeniently(column), column]) texts.set(name, value === nullPartition ? null : value);
   }
   return texts;
 }
@@ -95,7 +100,7 @@ export async function filesOf({ path, pattern }: Pick<FileTable, "path" | "patte
       if (/^[._]/.test(entry.name)) continue;
       const file = join(folder, entry.name);
       if (entry.isDirectory()) await visit(file);
-      else if (pattern === null || pattern.test(file)) files.push(file);
+      else if (pattern === null || pattern.test(file) || pattern.test(file.replaceAll(sep, "/"))) files.push(file);
     }
   };
   await visit(path);

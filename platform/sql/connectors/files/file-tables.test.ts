@@ -259,3 +259,14 @@ test("patterns of dates with time zones, without separators, and with AM and PM"
     );
     expect(rows).toEqual([cases.map(([, value]) => value)]);
   }));
+
+test("partition values and columns that are awkward as names of folders come back as they were", () =>
+  withEngine(async ({ folder, run }) => {
+    const values = ["us", "US", "<18", "a", "a.", "a ", "..", "\u00e9", "e\u0301"];
+    await run(
+      `CREATE TABLE t (id INT, \`Km/h\` STRING) PARTITIONED BY (\`Km/h\`) ${files(folder, "csv")}`,
+      `INSERT INTO t VALUES ${values.map((value, id) => `(${id}, '${value}')`).join()}`,
+    );
+    await run("INSERT OVERWRITE t VALUES (1, 'US')");
+    expect((await run("SELECT * FROM t")).map(String).sort()).toEqual(values.map((value, id) => `${id},${value}`));
+  }));
