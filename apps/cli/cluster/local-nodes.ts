@@ -1,5 +1,6 @@
 // Manages the files of a cluster whose nodes all run on this machine. Each node has a folder in the data directory with its server.properties and its data. The
 // first start creates these folders, later starts use them.
+
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { randomUuid } from "@blumfeld/core/base";
@@ -21,6 +22,7 @@ import {
   planCluster,
   restoreNodeFolders,
 } from "blumfeld";
+import { followMovedNode } from "./moved-node.ts";
 import { awaitOrphans } from "./supervisor.ts";
 
 export interface LocalNode {
@@ -85,6 +87,10 @@ export async function localNodes(options: LocalClusterOptions): Promise<LocalNod
   }));
   const first = dirname(fileOf(1));
   await awaitOrphans({ lockFile: join(first, "supervisor.lock"), name: root, flag: "--brokers" }, nodes, options.say);
+  for (const { directory, nodeId, propertiesFile } of nodes.slice(0, present)) {
+    const former = followMovedNode(new FileDisk(), propertiesFile, directory);
+    if (former !== null) options.say(`node ${nodeId} was moved or copied from ${former}, and now uses ${directory}`);
+  }
   const stored = pairsOf(fileOf(1));
   for (const [name, value] of Object.entries(options.properties))
     if (stored.get(name) !== value)

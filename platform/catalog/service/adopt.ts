@@ -16,7 +16,7 @@ import {
   TableProblem,
   versionOf,
 } from "@blumfeld/iceberg/format";
-import { orMissing, relocate, type StoredState, statesNear } from "@blumfeld/iceberg/recovery";
+import { nameIn, orMissing, relocate, type StoredState, statesNear } from "@blumfeld/iceberg/recovery";
 import { type Delivery, deliveryTopic } from "../delivery/delivery.ts";
 import { isBelow, isInFolder, servedBucket, servedFolderProperty, storedLocation } from "../stores/index.ts";
 import type { Name, TableEntry } from "./state.ts";
@@ -42,6 +42,11 @@ export async function adopt(parts: AdoptionParts, name: Name, entry: TableEntry)
   const { isSuccessor, tableOwners, warehouse } = parts;
   const { isRehearsal, topicId } = tableOwners.identity;
   const { location } = entry;
+  const followed = await copiedAfterMove(parts, name, entry);
+  if (followed !== null) {
+    await tableOwners.claim(followed.location);
+    return warehouse.write(followed, null);
+  }
   if (!isInFolder(location) && isInFolder(warehouse.root) && isCatalogsChoice(location) && !warehouse.hasEndpoint)
     throw new TableProblem(`it is in ${location}; give the catalog the settings warehouse and s3.… of the original`);
   const isServed = location.startsWith(`s3://${servedBucket}/`);
@@ -90,6 +95,26 @@ function newLocation({ tableOwners, warehouse }: AdoptionParts, name: Name, entr
     .update(tableOwners.identity.topicId + entry["metadata-location"])
     .digest("hex");
   return warehouse.locationFor(name, `${tag.slice(0, 12)}-${uuid}`);
+}
+
+/**
+ * The files of a table name each other by absolute paths, so a table whose warehouse was moved is written anew. Null if
+ * it was not moved, or if it comes from another cluster, which may have a better state of it.
+ */
+async function copiedAfterMove(parts: AdoptionParts, name: Name, entry: TableEntry): Promise<TableMetadata | null> {
+  const { signal, tableOwners, warehouse } = parts;
+  const { isCopy, topicId } = tableOwners.identity;
+  const isOwn = entry.owner === undefined ? !isCopy : entry.owner === topicId;
+  const moved = isOwn ? await warehouse.movedLocationOf(entry) : null;
+  if (moved === null) return null;
+  const here = (file: string): string => `${moved}/${nameIn(entry.location, file)}`;
+  const read: Source["read"] = (file, range) =>
+    signal.aborted ? Promise.reject(signal.reason) : warehouse.files.read(here(file), range);
+  const { metadata } = await warehouse.read(here(entry["metadata-location"]));
+  const location = newLocation(parts, name, entry, metadata["table-uuid"]);
+  const copy = await relocate(metadata, { read }, warehouse.replacingFiles, location);
+  if (copy !== null) return copy;
+  throw new TableProblem(`it was moved from ${entry.location} to ${moved} without some of its files; move them too`);
 }
 
 async function copied(parts: AdoptionParts, name: Name, entry: TableEntry): Promise<TableMetadata | null> {

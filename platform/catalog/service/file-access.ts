@@ -1,9 +1,10 @@
 // Decides who gets a key for a table's files, and what a request with such a key may do. The catalog can serve these
 // files as an S3 server, and a key is a short-lived S3 credential for one table. A key's `owner` lets the catalog act
 // as its user later, to check their permissions again; it is null if the catalog cannot.
+import { isUsableName } from "@blumfeld/host/system";
 import type { Properties } from "@blumfeld/iceberg/format";
 import { HttpError, type HttpRequest, type ServiceContext } from "@blumfeld/service";
-import { isBelow, servedBucket } from "../stores/index.ts";
+import { isBelow, isInFolder, servedBucket } from "../stores/index.ts";
 import { S3Error } from "./files/s3-error.ts";
 import { signingKeyId } from "./files/signature.ts";
 import { type CatalogState, dottedName, type Name } from "./state.ts";
@@ -84,8 +85,12 @@ export class FileAccess {
     // folder.
     if (!isBelow(location, key.location) || /[\\\p{Cc}]/u.test(location))
       throw denied(`The key opens only the files of the table ${name}.`);
+    // On Windows, a name with a colon or a short name such as 00001-~1.JSO is another way to an existing file.
+    const names = location.slice(key.location.length).split("/");
+    if (operation === "write" && isInFolder(location) && !names.every((each) => each === "." || isUsableName(each)))
+      throw denied(`The catalog's system does not allow the name of the file ${location}.`);
     // The catalog trusts what metadata files say, such as the table's location, so clients must not write them.
-    if (operation === "write" && /(\.metadata\.json(\.gz)?|\/_owner)[/.]*$/i.test(location))
+    if (operation === "write" && /(\.metadata\.json(\.gz)?|\/_owner)[/.]*$/iu.test(location))
       throw denied("Only the catalog writes the metadata files of a table.");
     if (operation === "write" && !key.mayWrite) throw denied(`The key only reads the table ${name}.`);
     const isStillAtLocation = state.has("table", key.table) && state.get("table", key.table).location === key.location;

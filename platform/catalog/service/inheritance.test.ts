@@ -162,3 +162,18 @@ test("a registered table is recovered like any other", async () => {
   expect((await copy.load()).metadata.location).not.toBe(location);
   expect(await rowsAt(copy)).toBe("1,b 2,a");
 });
+
+test.each(["moved", "copied", "partly moved"])("a table in a warehouse that was %s", async (how) => {
+  const { copy, ownFiles, rowsAt } = await original();
+  copy.topic = { id: "a" };
+  for (const [file, bytes] of [...copy.files]) {
+    if (how === "partly moved" && file.endsWith(".parquet")) continue;
+    copy.files.set(file.replace("/lake/", "/new/"), bytes);
+    if (how !== "copied") copy.files.delete(file);
+  }
+  const before = ownFiles();
+  await start(copy, "file:///new");
+  if (how === "partly moved") expect((await copy.load()).error.message).toContain("move them too");
+  else expect([await rowsAt(copy), await commitOn(copy)]).toEqual(["1,b 2,a", "done"]);
+  expect(ownFiles()).toBe(before);
+});

@@ -97,7 +97,11 @@ export class Inheritance {
   async #adoptAll(signal: AbortSignal): Promise<boolean> {
     const { admin, logger, state, tableOwners, warehouse } = this.#parts;
     const { isCopy, topicId } = tableOwners.identity;
-    const isDue = (name: Name): boolean => state.has("table", name) && state.get("table", name).owner !== topicId;
+    const moved = new Set<string>();
+    for (const entry of state.names("table").map((name) => state.get("table", name)))
+      if ((await warehouse.movedLocationOf(entry)) !== null) moved.add(entry.location);
+    const needsAdoption = ({ location, owner }: TableEntry): boolean => owner !== topicId || moved.has(location);
+    const isDue = (name: Name): boolean => state.has("table", name) && needsAdoption(state.get("table", name));
     if (!isCopy && !state.names("table").some(isDue)) return true;
     // This fences the instance that has led before, and reads all that it has stored.
     await this.#parts.change(() => []);
@@ -138,7 +142,8 @@ export class Inheritance {
         return isUnchanged ? tableOwners.recordsOf(name, file) : [];
       });
       const { location: to, properties } = file.metadata;
-      const facts = { ...about, to, state: properties[recoveryProperty] };
+      const from = (await parts.warehouse.movedLocationOf(entry)) ?? entry.location;
+      const facts = { ...about, from, to, state: properties[recoveryProperty] };
       if (to !== entry.location)
         logger.warn(facts, "a table has a new folder; delete the old one when no cluster needs it");
       else if (isInherited) logger.info(facts, "a table is taken over");

@@ -26,7 +26,10 @@ export interface CatalogIdentity {
   readonly urls: readonly string[];
 }
 
-/** `inherited`: the entry was copied from another cluster. `foreign`: another cluster maintains the table. */
+/**
+ * `inherited`: the entry was copied from another cluster, or the warehouse's folder has moved. `foreign`: another
+ * cluster maintains the table.
+ */
 export type Standing = "own" | "inherited" | "foreign";
 
 /** Half of what a record may have. */
@@ -55,12 +58,14 @@ export class TableOwners {
     return [...new Set(state.names("table").flatMap((name) => this.#formerUrlsOf(state.get("table", name))))];
   }
 
-  async standingOf({ isRegistered, location, owner }: TableEntry): Promise<Standing> {
+  async standingOf(entry: TableEntry): Promise<Standing> {
+    const { isRegistered, location, owner } = entry;
     const { isCopy, isRehearsal, topicId } = this.identity;
     // A registered table in somebody else's bucket outlasts the cluster, and is not the catalog's to copy or purge.
     const staysRegistered =
       isRegistered && (owner === topicId || !(isInFolder(location) || this.#warehouse.contains(location)));
     if (staysRegistered || !this.isEnabled) return isRehearsal ? "foreign" : "own";
+    if ((await this.#warehouse.movedLocationOf(entry)) !== null) return "inherited";
     if (owner === topicId) return ((await this.ownerAt(location)) ?? topicId) === topicId ? "own" : "foreign";
     return owner === undefined && !isCopy && !isRehearsal ? "own" : "inherited";
   }

@@ -1,8 +1,10 @@
 // The metadata files of the tables, and the places of new tables.
+
 import { resolve, sep } from "node:path";
 import { gzipSync } from "node:zlib";
 import { type Random, RecentMap } from "@blumfeld/core/base";
 import { writeExact } from "@blumfeld/core/json";
+import { realPath } from "@blumfeld/host/disk";
 import {
   FileMissing,
   metadataBytesMax,
@@ -27,7 +29,7 @@ import {
   servedFolderProperty,
   storedLocation,
 } from "../stores/index.ts";
-import type { Name } from "./state.ts";
+import type { Name, TableEntry } from "./state.ts";
 
 export interface MetadataFile {
   readonly location: string;
@@ -107,6 +109,23 @@ export class Warehouse {
   /** Whether a location is inside the warehouse. A served folder has its files under two names, and both count. */
   contains(location: string): boolean {
     return isBelow(storedLocation(location, this.#properties), this.folder ?? this.root);
+  }
+
+  /** Where a table's files are now, if the warehouse's folder was moved or copied with them. Otherwise null. */
+  async movedLocationOf({ isRegistered, location, "metadata-location": file }: TableEntry): Promise<string | null> {
+    const former = localPath(location);
+    if (this.folder === null || former === null || isRegistered || this.contains(location)) return null;
+    if (!file.startsWith(`${location}/`)) return null;
+    const moved = this.folder + location.slice(location.lastIndexOf("/"));
+    try {
+      await this.files.read(moved + file.slice(location.length), { start: 0, end: 1 });
+    } catch (error) {
+      if (error instanceof FileMissing) return null;
+      throw error;
+    }
+    // A link may lead to the same folder. One that cannot be entered, such as another user's, is not the same.
+    const real = await realPath(former).catch(() => null);
+    return real === (await realPath(localPath(moved)!)) ? null : moved;
   }
 
   sizeOf(location: string): Promise<number | null> {

@@ -33,7 +33,12 @@ export function loadFunction(place: string, rights: ModuleRights | null = null):
   try {
     require.resolve(path);
   } catch (error) {
-    throw new SqlError("run", `There is no file ${path} with the function ${name}.`, null, { cause: error });
+    throw new SqlError(
+      "run",
+      `There is no file ${path} with the function ${name}. If it was moved, create the function again with its new path.`,
+      null,
+      { cause: error },
+    );
   }
   const found = loadModule(path)[name];
   if (isUserFunction(found)) return found;
