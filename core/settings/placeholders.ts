@@ -11,7 +11,8 @@ export interface Placeholder {
   readonly text: string;
 }
 
-const expression = /\$\{([^}]*?):(?:([^}]*?):)?([^}]*?)\}/g;
+/** The colon of a Windows drive, as in `C:\keys` or `\\?\C:\keys`, does not end the path. */
+const expression = /\$\{([^}]*?):(?:((?:(?:\\\\\?\\)?[A-Za-z]:[\\/])?[^}]*?):)?([^}]*?)\}/g;
 
 /**
  * Replaces each placeholder by the result of `lookUp`; if that is null, the placeholder stays as it is. The results are not searched for further placeholders.

@@ -1,6 +1,8 @@
 // `blum fsck`: checks a data directory of Blumfeld or Apache Kafka without a running broker. Says what is wrong, where, what was lost and what to do. With
 // --repair it repairs what a broker would repair at its start. With --copy-to it copies the directory first and repairs the copy.
+
 import { cpSync, existsSync, readdirSync } from "node:fs";
+import { basename } from "node:path";
 import type { Disk, DiskLock } from "@blumfeld/core/base";
 import type { Finding, FindingSeverity } from "@blumfeld/core/log/inspect";
 import type { DirectoryCheck } from "@blumfeld/operations/inspect/check-directory";
@@ -104,7 +106,7 @@ function checkWithBar(
 function copyTo(path: string, target: string): string {
   if (existsSync(target) && readdirSync(target).length > 0)
     throw new CliFailure(`${target} is not empty`, "name a directory that does not exist yet", exitCode.usage);
-  cpSync(path, target, { recursive: true, preserveTimestamps: true, filter: (source) => !source.endsWith("/.lock") });
+  cpSync(path, target, { recursive: true, preserveTimestamps: true, filter: (source) => basename(source) !== ".lock" });
   return target.replace(/(?<=.)\/+$/, "");
 }
 

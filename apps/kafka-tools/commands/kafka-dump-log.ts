@@ -1,4 +1,5 @@
 // `kafka-dump-log`: prints segments, snapshots and indexes as text. `blum dump` reads more kinds of files and reports damage.
+import { basename } from "node:path";
 import type { Disk } from "@blumfeld/core/base";
 import { fileNameOffset } from "@blumfeld/core/log";
 import { parseWhole } from "@blumfeld/terminal/connection/flags";
@@ -105,7 +106,7 @@ async function dumpBeside(io: CliIo, sink: OutputSink, disk: Disk, path: string,
     const lines = kind === "index" ? text.offsetIndexLines : text.timeIndexLines;
     const segment = disk.open(path.replace(/\.[^.]*$/, ".log"), "read");
     try {
-      const base = fileNameOffset(path.split("/").at(-1)!) ?? 0;
+      const base = fileNameOffset(basename(path)) ?? 0;
       for (const line of lines(path, disk.readFile(path), base, segment, options)) {
         if ("out" in line) sink.write(`${line.out}\n`);
         else io.error(`${line.error}\n`);

@@ -1,5 +1,6 @@
 // Prints a segment or a metadata snapshot as `kafka-dump-log` does: a line for each batch and one for each of its records.
 
+import { basename } from "node:path";
 import { type OldMessage, readBatchRecords, readOldMessages } from "@blumfeld/core/compression";
 import { fileNameOffset } from "@blumfeld/core/log";
 import { batchDamage, type LogRecord, type RecordBatchView } from "@blumfeld/core/model";
@@ -30,7 +31,7 @@ export function* logLines(
   options: LogTextOptions,
   gaps: [before: number, after: number][],
 ): Generator<string> {
-  const name = path.split("/").at(-1)!;
+  const name = basename(path);
   yield titleOf(name);
   let validBytes = 0;
   let before = -1;

@@ -1,5 +1,6 @@
 // Reads any file of a log directory as rows: batches and records of segments and snapshots, entries of indexes, lines of checkpoints. Decodes the records of
 // internal topics. Rows are plain objects; the command formats them. Reads only.
+import { basename, dirname, resolve } from "node:path";
 import { type Disk, MalformedMessage } from "@blumfeld/core/base";
 import { DecompressionProblem, readBatchRecords, storedBatch } from "@blumfeld/core/compression";
 import { fileNameOffset, fileSuffix, parsePartitionFolder } from "@blumfeld/core/log";
@@ -42,9 +43,8 @@ export function isDumpable(name: string): boolean {
 
 /** Yields the rows that describe the file's content. Throws DiskError if the file cannot be read. */
 export function* dumpFile(disk: Disk, path: string): Generator<DumpRow> {
-  const parts = path.split("/");
-  const name = parts.at(-1)!.replace(/\.(deleted|cleaned|swap|part)$/, "");
-  const topic = parsePartitionFolder(parts.at(-2) ?? "")?.topicPartition.topic ?? "";
+  const name = basename(path).replace(/\.(deleted|cleaned|swap|part)$/, "");
+  const topic = parsePartitionFolder(basename(dirname(resolve(path))))?.topicPartition.topic ?? "";
   if (name.endsWith(fileSuffix.log)) yield* dumpBatches(disk, path, topic);
   else if (name.endsWith(".checkpoint")) yield* dumpBatches(disk, path, clusterMetadataTopic);
   else if (name.endsWith(fileSuffix.offsetIndex)) yield* dumpOffsetIndex(disk.readFile(path), baseOf(name));

@@ -56,9 +56,8 @@ export class LogDirectory {
   open(): void {
     if (this.disk.status(this.path) === null) {
       this.disk.makeDirectory(this.path);
-      const slash = this.path.lastIndexOf("/");
       // Syncs the parent directory. Without this, a power failure could remove the new log directory from it.
-      this.disk.syncDirectory(slash < 0 ? "." : this.path.slice(0, slash) || "/");
+      this.disk.syncDirectory(parentOf(this.path));
     }
     if (!this.isLockHeld) this.lock = this.disk.lock(this.file(directoryFile.lock));
     if (this.lock === null && !this.isLockHeld) {
@@ -292,4 +291,12 @@ const logStartOffsets = (logs: readonly PartitionLog[]): Checkpoint =>
 
 function printOf(bytes: Buffer): string {
   return `${bytes.length} ${crc32c(bytes)}`;
+}
+
+/** A backslash separates names only in a path that begins with a Windows drive or share. A root keeps its separator. */
+function parentOf(path: string): string {
+  const slashed = /^([A-Za-z]:|\\\\)/.test(path) ? path.replaceAll("\\", "/") : path;
+  const end = slashed.lastIndexOf("/");
+  if (end < 0) return ".";
+  return path.slice(0, end === 0 || path[end - 1] === ":" ? end + 1 : end);
 }

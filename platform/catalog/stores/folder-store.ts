@@ -1,6 +1,6 @@
 // Tables in a folder. No reader looks for a file before a commit names it, so a file can be written under its final
 // name.
-import { posix } from "node:path";
+import { dirname } from "node:path";
 import { assert, type Disk } from "@blumfeld/core/base";
 import type { Store } from "@blumfeld/iceberg/format";
 import { localPath } from "./locations.ts";
@@ -19,14 +19,15 @@ export function folderStore(disk: Disk, readBytesMax: number): Store {
   /** Creates a folder and those above it, and makes each durable. */
   const makeFolder = async (path: string): Promise<void> => {
     if (disk.status(path) !== null) return;
-    await makeFolder(posix.dirname(path));
+    // A drive that does not exist is its own parent.
+    if (dirname(path) !== path) await makeFolder(dirname(path));
     disk.makeDirectory(path);
-    await disk.syncDirectoryAsync(posix.dirname(path));
+    await disk.syncDirectoryAsync(dirname(path));
   };
   const store: Store = {
     async create(location, draftSuffix = "") {
       const path = pathOf(location);
-      await makeFolder(posix.dirname(path));
+      await makeFolder(dirname(path));
       const file = disk.open(path + draftSuffix, "create");
       let size = 0;
       return {
@@ -37,7 +38,7 @@ export function folderStore(disk: Disk, readBytesMax: number): Store {
         async finish() {
           await file.syncAsync().finally(() => file.close());
           if (draftSuffix !== "") await disk.renameAsync(path + draftSuffix, path);
-          await disk.syncDirectoryAsync(posix.dirname(path));
+          await disk.syncDirectoryAsync(dirname(path));
         },
         abort() {
           file.close();

@@ -40,7 +40,7 @@ export function shownTo(viewer: Viewer, plugins: PluginLibrary, entry: Connector
 function withoutSecrets(plugins: PluginLibrary, config: Config): Config {
   const passwords = passwordsOf(plugins, config);
   return mapped(config, (name, value) => {
-    if (value === "" || /^\$\{[\w.-]+:[\w./:-]+\}$/.test(value)) return value;
+    if (value === "" || /^\$\{[\w.-]+:[\w./\\:-]+\}$/.test(value)) return value;
     return passwords.has(name) || isSecretSetting(name, value) ? hiddenSecret : withoutUrlSecrets(value);
   });
 }

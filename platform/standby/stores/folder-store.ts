@@ -1,6 +1,6 @@
 // A backup in a folder. A file is written under a temporary name, synced, and only then renamed, so a crash leaves no
 // partly written one.
-import { posix } from "node:path";
+import { dirname } from "node:path";
 import { type Disk, DiskError, type DiskLock } from "@blumfeld/core/base";
 import { CopyFailure } from "../base/failure.ts";
 import { type BackupStore, fileBytesMax, StoreFailure } from "./store.ts";
@@ -39,7 +39,7 @@ export class FolderStore implements BackupStore {
   create(name: string, pieces: readonly Buffer[]): Promise<boolean> {
     return this.#run(async (disk) => {
       const path = `${this.place}/${name}`;
-      const folder = posix.dirname(path);
+      const folder = dirname(path);
       await this.#makePlace();
       if (disk.status(folder) === null) await this.#makeFolder(folder, { isPrivate: false });
       const isFree = disk.status(path) === null;
@@ -118,7 +118,7 @@ export class FolderStore implements BackupStore {
   /** Creates only the last folder of the path. If more is missing, the backup would most likely go to the wrong disk. */
   async #makePlace(): Promise<void> {
     if (this.#disk.status(this.place) !== null) return;
-    const parent = posix.dirname(this.place);
+    const parent = dirname(this.place);
     if (this.#disk.status(parent) === null)
       throw new StoreFailure(
         this.place,
@@ -132,7 +132,7 @@ export class FolderStore implements BackupStore {
   async #makeFolder(path: string, { isPrivate }: { readonly isPrivate: boolean }): Promise<void> {
     this.#disk.makeDirectory(path);
     if (isPrivate) this.#disk.makePrivate?.(path);
-    await this.#disk.syncDirectoryAsync(posix.dirname(path));
+    await this.#disk.syncDirectoryAsync(dirname(path));
   }
 
   /** Returns the sorted names of a folder's subfolders or files. */
