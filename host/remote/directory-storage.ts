@@ -1,8 +1,10 @@
 // Remote storage in a directory: a mounted share, a second disk, or a local directory for trials. Uses the directory through the Disk interface
 // (core/base/ports.ts). The layout is the same as in a bucket, so that the files can be copied from one to the other.
+
 import { dirname } from "node:path";
 import { type Disk, DiskError, type DiskFile, mebibyte } from "@blumfeld/core/base";
 import { type RemoteSource, type RemoteStorage, RemoteStorageError } from "@blumfeld/core/tiering";
+import { fittedName } from "../system/file-names.ts";
 
 const copyPieceBytes = mebibyte;
 const unfinished = ".part";
@@ -92,7 +94,8 @@ export class DirectoryStorage implements RemoteStorage {
   }
 
   private path(key: string): string {
-    return `${this.place}/${key}`;
+    // A long topic's name and its id together exceed what a folder's name may have.
+    return [this.place, ...key.split("/").map((name) => fittedName(name))].join("/");
   }
 
   private async reported<Result>(what: string, key: string, work: () => Promise<Result>): Promise<Result> {

@@ -1,6 +1,8 @@
 // `blum schema`: shows, checks and registers the schemas of a schema registry, writes them to files, and generates TypeScript from them.
+
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { fileRulesIn } from "@blumfeld/host/disk";
 import { type CheckedSchema, checkSchema, differencesOf, parsed } from "@blumfeld/operations/schema/schema-check";
 import { type NewSchema, RegistryCallError, type SchemaVersion } from "@blumfeld/registry/client";
 import { type Incompatibility, SchemaError, schemaFormats } from "@blumfeld/schemas";
@@ -227,7 +229,7 @@ async function generate(io: CliIo, paths: readonly string[], flags: SchemaFlags)
       schemas.push({ subject, schema: await parsed(registry, await registry.version(subject, "latest")) });
   const folder = flags.out!;
   mkdirSync(folder, { recursive: true });
-  const written = typeScriptOf(schemas).map(({ name, text }) => {
+  const written = typeScriptOf(schemas, fileRulesIn(folder)).map(({ name, text }) => {
     writeFileSync(join(folder, name), text);
     return join(folder, name);
   });

@@ -1,9 +1,21 @@
 // Schemas in files, as `blum schema pull` writes them. A file has the name of its subject, and its extension tells the schema's type. If a schema refers to
 // others in the registry, these references are in a file beside it: `orders-value.references.json`.
-import { existsSync, mkdirSync, readdirSync, readFileSync, realpathSync, statSync, writeFileSync } from "node:fs";
+
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { basename, dirname, extname, join, relative, sep } from "node:path";
 import { unescape as unescaped } from "node:querystring";
 import { decodeText } from "@blumfeld/core/base";
+import { hasExactName } from "@blumfeld/host/disk";
+import { percentEscaped, usableName } from "@blumfeld/host/system";
 import type { NewSchema, SchemaVersion } from "@blumfeld/registry/client";
 import type { SchemaReference, SchemaType } from "@blumfeld/schemas";
 import { CliFailure } from "@blumfeld/terminal/failure";
@@ -93,12 +105,28 @@ function readReferences(path: string): readonly SchemaReference[] {
 /** Writes a schema, and its references if it has any, to files in `folder`. Returns the path of the schema's file. */
 export function writeSchemaFile(folder: string, schema: SchemaVersion): string {
   mkdirSync(folder, { recursive: true });
-  // Encode the subject, because it may contain a slash.
-  const path = join(folder, encodeURIComponent(schema.subject));
+  const path = join(folder, stemIn(folder, schema));
   writeFileSync(`${path}${endingOf[schema.type]}`, readable(schema.type, schema.text));
   if (schema.references.length > 0)
     writeFileSync(`${path}${referencesEnding}`, `${JSON.stringify(schema.references, null, 2)}\n`);
   return `${path}${endingOf[schema.type]}`;
+}
+
+/** The name of a subject's files, without an ending. Its letters are escaped if the disk takes it for another subject's. */
+function stemIn(folder: string, { subject, type }: SchemaVersion): string {
+  const ending = endingOf[type];
+  const escaped = subject.replace(/[^\d_-]/gu, percentEscaped);
+  // The JSON schema of `a.references` must not replace the references of `a`.
+  if (`${subject}${ending}`.toLowerCase().endsWith(referencesEnding) || hasExactName(folder, escaped + ending))
+    return escaped;
+  const plain = usableName(encodeURIComponent(subject));
+  const isTwin = (name: string): boolean => existsSync(join(folder, name)) && !hasExactName(folder, name);
+  if (Object.keys(endings).some((each) => isTwin(plain + each))) return escaped;
+  // Some drivers list all names in lower case, which only a file of this name shows.
+  writeFileSync(join(folder, plain + ending), "", { flag: "a" });
+  if (!isTwin(plain + ending)) return plain;
+  rmSync(join(folder, plain + ending));
+  return escaped;
 }
 
 /** Formats a schema for people: JSON gets a line for each part. Works on the text, because JSON.parse could change the digits of numbers. */

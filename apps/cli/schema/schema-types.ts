@@ -1,4 +1,5 @@
 // Generates TypeScript from schemas: a module with the types of each subject, and one with the topics, so that the compiler checks the topics' records.
+import { type FileRules, fileRulesOf, fittedName, foldedName, isUsableName, nameBytesMax } from "@blumfeld/host/system";
 import type { Schema } from "@blumfeld/schemas";
 import { AvroSchema, avroTypesOf, JsonSchema, jsonTypesOf, ProtobufSchema, protobufTypesOf } from "@blumfeld/schemas";
 
@@ -11,16 +12,25 @@ const header = "// Written by `blum schema generate`. Changes are lost when it r
 
 export function typeScriptOf(
   schemas: readonly { readonly subject: string; readonly schema: Schema }[],
+  rules = fileRulesOf(),
 ): readonly GeneratedFile[] {
   const taken = new Set(["topics"]);
   const modules = schemas.map(({ schema, subject }) => {
     const types = typesOfAny(schema);
     const type = wholeTypeIn(types, schema);
-    return { subject, module: uniqueName(subject.replace(/[^\w.-]/g, "_"), taken), types, type };
+    return { subject, module: moduleName(subject, taken, rules), types, type };
   });
   const files = modules.map(({ module, types }) => ({ name: `${module}.ts`, text: `${header}\n${types}` }));
   const topics = topicsOf(modules);
   return topics === null ? files : [...files, { name: "topics.ts", text: topics }];
+}
+
+/** A name that the system allows for a file, and does not take for that of another module. */
+function moduleName(subject: string, taken: Set<string>, rules: FileRules): string {
+  const plain = subject.replace(/[^\w.-]/g, "_");
+  const name = isUsableName(`${plain}.ts`, rules) ? plain : `_${plain}`;
+  const number = uniqueName(foldedName(name, rules), taken).slice(name.length);
+  return fittedName(name + number, nameBytesMax - ".ts".length);
 }
 
 /** The name of the type for the whole schema, in the text of its module. Null if there is none. */

@@ -4,6 +4,7 @@ import { mkdir, open } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { counted } from "@blumfeld/core/base";
 import { syncDirectoryAsync } from "@blumfeld/host/disk";
+import { fittedName, nameBytesMax } from "@blumfeld/host/system";
 import { Cluster, isSelected, someNames } from "@blumfeld/standby/base";
 import { serviceTopicsIn, stopOldServices } from "@blumfeld/standby/role";
 import {
@@ -96,7 +97,8 @@ export function keptText(kept: readonly KeptFile[], primary: Pick<Cluster, "addr
 /** Writes the committed records in the form of `blum consume --json`, into a new file. */
 async function keepRecords(parts: FollowerParts, { name, ranges }: ReversedTopic, folder: string): Promise<KeptFile> {
   await mkdir(folder, { recursive: true, mode: 0o700 });
-  const path = join(folder, `${name}-${new Date().toISOString().replace(/[-:.]/g, "")}.jsonl`);
+  const ending = `-${new Date().toISOString().replace(/[-:.]/g, "")}.jsonl`;
+  const path = join(folder, fittedName(name, nameBytesMax - ending.length) + ending);
   const file = await open(path, "wx", 0o600);
   let recordCount = 0;
   try {

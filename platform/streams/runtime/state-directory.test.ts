@@ -31,3 +31,27 @@ test("applications whose ids differ in case are refused only where they would sh
   expect(() => claimAll(disk, "shop")).toThrow("Shop and shop would share");
   await expect(new StateDirectory("/state", "SHOP", disk).removeAll()).rejects.toThrow("Shop and SHOP would share");
 });
+
+test("a store does not get the files of an earlier run's store whose name differs in case", async () => {
+  const disk = DesktopDisk.create();
+  const run = async (store: string): Promise<void> => {
+    const directory = new StateDirectory("/state", "app", disk);
+    try {
+      await directory.open("0_0", store, "disk", false).close();
+    } finally {
+      directory.close();
+    }
+  };
+  await run("Totals");
+  await expect(run("totals")).rejects.toThrow("Totals and totals would share");
+  await disk.removeAsync("/state/app/0_0/Totals");
+  await run("totals");
+  await expect(run("Totals")).rejects.toThrow("totals and Totals would share");
+});
+
+test("a store may have the name of the task's own file", async () => {
+  const directory = new StateDirectory("/state", "app", new MemoryDisk());
+  await directory.open("0_0", "last-used", "disk", false).close();
+  directory.markComplete("0_0", 7);
+  expect(directory.lastUsedMs("0_0")).toBe(7);
+});

@@ -1,21 +1,23 @@
 // The folder with an application's stores on disk: a folder for each task, and in it one for each store. Beside the stores is a file with the time at which
 // this instance last had the task's whole state.
-import { type Disk, type DiskLock, housekeepingMs } from "@blumfeld/core/base";
+
+import { type Disk, type DiskLock, housekeepingMs, isRenameRefused } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
+import { fileRulesOf } from "@blumfeld/host/system";
 import { MemoryStore, openDiskStore, StateDamagedError, type StateStore } from "@blumfeld/state";
 import { StreamsError } from "../errors.ts";
 import type { StoreType } from "../stores/options.ts";
 import { StreamsMemory } from "./streams-memory.ts";
 
 const usedFile = "last-used";
+/** No store's name has an `@`. */
+const storesFile = "@stores";
 /** The file `last-used` of a task is written again after this time at the earliest. */
 const markEveryMs = 60_000;
 const taskFolder = /^\d+_\d+$/;
 const deletedSuffix = ".deleted";
 
 export class StateDirectory {
-  /** The names of the opened stores, by their folders in lower case. */
-  readonly #storeNames = new Map<string, string>();
   readonly #parent: string;
   readonly #applicationId: string;
   readonly #path: string;
@@ -58,8 +60,8 @@ export class StateDirectory {
   open(taskId: string, store: string, type: StoreType, isRebuilt: boolean, hasChangelog = true): StateStore {
     if (type === "memory") return new MemoryStore();
     this.claim();
-    const folder = `${this.#path}/${taskId}/${store}`;
-    this.#requireOwnFolder(folder, store);
+    const folder = this.#folderOf(taskId, store);
+    this.#requireOwnFolder(taskId, folder, store);
     this.#disk.makeDirectory(folder);
     const options = { disk: this.#disk, ...this.#shared, isOnlyCopy: !hasChangelog };
     try {
@@ -73,14 +75,26 @@ export class StateDirectory {
     }
   }
 
-  #requireOwnFolder(folder: string, store: string): void {
-    const other = this.#storeNames.get(folder.toLowerCase()) ?? store;
+  #folderOf(taskId: string, store: string): string {
+    const folder = `${this.#path}/${taskId}/${store}`;
+    const isOwnFile = store.toLowerCase() === usedFile && this.#disk.status(folder)?.isDirectory !== true;
+    return isOwnFile ? `${folder}@store` : folder;
+  }
+
+  /** On a disk that ignores case, a file names the task's stores, also those of earlier runs. */
+  #requireOwnFolder(taskId: string, folder: string, store: string): void {
     // Only a disk that ignores case finds the lock file under this name.
-    if (other !== store && this.#disk.status(`${this.#path}/.LOCK`) !== null)
+    if (this.#disk.status(`${this.#path}/.LOCK`) === null) return;
+    const file = `${this.#path}/${taskId}/${storesFile}`;
+    const names = this.#disk.status(file) === null ? [] : this.#disk.readFile(file).toString().split("\n");
+    if (names.includes(store)) return;
+    const other = names.find((name) => name.toLowerCase() === store.toLowerCase());
+    if (other !== undefined && this.#disk.status(folder) !== null)
       throw new StreamsError(
-        `the stores ${other} and ${store} would share the folder ${folder}, because the disk ignores case: rename one of them`,
+        `the stores ${other} and ${store} would share the folder ${folder}, because the disk ignores case: rename one of them, or delete the folder if ${other} is no longer used`,
       );
-    this.#storeNames.set(folder.toLowerCase(), store);
+    this.#disk.makeDirectory(`${this.#path}/${taskId}`);
+    this.#disk.writeFileAtomic(file, Buffer.from([...names.filter((name) => name !== other), store].join("\n")));
   }
 
   /** When this instance last had the whole state of a task, in milliseconds since 1970. Null: it has none on disk. */
@@ -126,7 +140,13 @@ export class StateDirectory {
       // An instance that was paused notes an old time, but has had the task until it wrote the file.
       if ((this.#disk.status(`${path}/${usedFile}`)?.modifiedMs ?? 0) >= beforeMs) continue;
       // Renamed first, because the task may come back while its files are being deleted.
-      this.#disk.rename(path, `${path}${deletedSuffix}`);
+      try {
+        this.#disk.rename(path, `${path}${deletedSuffix}`);
+      } catch (error) {
+        // Another program has a file of the task open. The next call tries again.
+        if (isRenameRefused(error) && fileRulesOf().pinsOpenFiles) continue;
+        throw error;
+      }
       await this.#disk.removeAsync(`${path}${deletedSuffix}`);
     }
   }
