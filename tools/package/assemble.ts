@@ -27,11 +27,8 @@ export async function assemble(
   });
   writeFiles(directory, new Map(Array.from(files, ([path, text]) => [path, allowingAbsence(text, ownPeers)])));
   writeImportedTypes(wanted, directory);
-  const dependencies = {
-    ...(wanted.isComplete === true ? {} : librariesUsed(root, metafiles, typed)),
-    ...Object.fromEntries(uses.map((name) => [name, version])),
-  };
-  const unnamed = [...typed].filter((name) => !(name in dependencies || name in peers));
+  const dependencies = wanted.isComplete === true ? {} : librariesUsed(root, metafiles, typed);
+  const unnamed = [...typed].filter((name) => !(name in dependencies || name in peers || uses.includes(name)));
   if (unnamed.length > 0)
     throw new Error(`the types of ${wanted.name} name packages that it does not depend on: ${unnamed}`);
   writeLegalFiles(root, metafiles, directory);
@@ -114,8 +111,13 @@ function writeManifest(
     files: readdirSync(directory).concat(Object.keys(bin).length > 0 ? ["bin"] : []),
     dependencies,
     ...(wanted.optional === undefined ? {} : { optionalDependencies: wanted.optional }),
-    // The public types use Buffer. A TypeScript program knows Buffer only if it has the package @types/node.
-    peerDependencies: { "@types/node": ">=20.19", ...peersOf(wanted) },
+    peerDependencies: {
+      // The public types use Buffer. A TypeScript program knows Buffer only if it has the package @types/node.
+      "@types/node": ">=20.19",
+      ...peersOf(wanted),
+      // pnpm and Yarn look up an ordinary dependency in the registry, even if the project has its tarball.
+      ...Object.fromEntries((wanted.uses ?? []).map((name) => [name, version])),
+    },
     peerDependenciesMeta: Object.fromEntries(
       ["@types/node", ...Object.keys(peersOf(wanted))].map((name) => [name, { optional: true }]),
     ),

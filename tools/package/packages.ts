@@ -40,7 +40,7 @@ export interface PublishedPackage {
    * the native codecs, to a peer.
    */
   readonly isComplete?: boolean;
-  /** Other published packages that this one depends on instead of bundling them, so that it shares their classes with the user's program. */
+  /** Other published packages that this one has as required peers instead of bundling them, so that it shares their classes with the user's program. */
   readonly uses?: readonly string[];
   /** Optional peer dependencies, with version ranges: a user installs them for the features that need them. */
   readonly peers?: Readonly<Record<string, string>>;
