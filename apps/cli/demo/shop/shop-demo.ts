@@ -9,6 +9,7 @@ import { systemTimers } from "@blumfeld/host/process";
 import { avro } from "@blumfeld/registry/serdes";
 import { KafkaStreams, StreamsBuilder } from "@blumfeld/streams";
 import { type Order, orderOf, orderSchema, paymentLine } from "./events.ts";
+import { keepRunning } from "./keep-running.ts";
 import { rotateFiles } from "./rotate-files.ts";
 import { paymentsFile, startConnectors, startJob } from "./service-parts.ts";
 
@@ -46,11 +47,11 @@ export class ShopDemo {
   /** Resolves when the connectors and the job are set up. */
   async start(): Promise<void> {
     const { bootstrap, urlOf } = this.#place;
-    const [folder, orderCount] = await Promise.all([this.#openFolder(), this.#createTopics()]);
+    const [folder] = await Promise.all([this.#openFolder(), this.#createTopics()]);
     const registryUrl = await urlOf("registry");
     const serde = avro<Order>({ registry: { url: registryUrl }, schema: orderSchema });
     const orders = topic<Order>("orders", serde);
-    this.#run("checkout", () => this.#checkout(orders, orderCount, folder));
+    this.#run("checkout", () => this.#checkout(orders, folder));
     this.#run("bestsellers", () => this.#bestsellers(orders));
     this.#run("billing", () => this.#billing());
     await Promise.all([
@@ -71,8 +72,8 @@ export class ShopDemo {
 
   #run(part: string, work: () => Promise<void>): void {
     const { signal } = this.#stopping;
-    if (!signal.aborted)
-      this.#running.push(work().catch((error) => void (signal.aborted || this.#place.onFailure(part, error))));
+    const running = keepRunning(work, systemTimers, signal);
+    this.#running.push(running.catch((error) => this.#place.onFailure(part, error)));
   }
 
   async #openFolder(): Promise<string> {
@@ -82,23 +83,26 @@ export class ShopDemo {
     return folder ?? this.#temporary!;
   }
 
-  /** Returns how many orders earlier runs have written. */
-  async #createTopics(): Promise<number> {
+  async #createTopics(): Promise<void> {
     const bootstrapServers = this.#place.bootstrap;
     await using admin = new Admin({ bootstrapServers });
     const known = new Set((await admin.listTopics()).map(({ name }) => name));
     const missing = Object.entries(partitionCounts).filter(([name]) => !known.has(name));
     if (missing.length > 0)
       await admin.createTopics(missing.map(([name, partitions]) => ({ name, partitions, configs: retention })));
-    await using consumer = new Consumer({ bootstrapServers });
+  }
+
+  /** Returns how many orders earlier runs have written. */
+  async #countOrders(): Promise<number> {
+    await using consumer = new Consumer({ bootstrapServers: this.#place.bootstrap });
     const ends = await consumer.endOffsets(await consumer.assignTopics(["orders"], "end"));
     return ends.reduce((sum, { offset }) => sum + offset, 0);
   }
 
-  async #checkout(orders: OrdersTopic, orderCount: number, folder: string): Promise<void> {
+  async #checkout(orders: OrdersTopic, folder: string): Promise<void> {
     const { signal } = this.#stopping;
     await using producer = new Producer({ bootstrapServers: this.#place.bootstrap, clientId: "checkout" });
-    let id = orderCount;
+    let id = await this.#countOrders();
     const place = (timesMs: readonly number[]): Order[] => timesMs.map((atMs) => orderOf(++id, atMs, Math.random));
     const send = (placed: readonly Order[]) =>
       producer.send(
