@@ -113,7 +113,7 @@ test("a directory in place of a file is told plainly", async () => {
   }
 });
 
-test("bash's completion script completes commands and their options", async () => {
+test.skipIf(process.platform === "win32")("bash's completion script completes commands and their options", async () => {
   const { out } = await blum("completion", "bash");
   const complete = (...words: string[]): string[] => {
     const script = `${out}\nCOMP_WORDS=(${words.map((word) => `'${word}'`).join(" ")}); COMP_CWORD=${words.length - 1}; _blum; printf '%s\\n' "\${COMPREPLY[@]}"`;

@@ -83,6 +83,9 @@ const ctrlC = "\u0003";
 const ctrlU = "\u0015";
 const ok = "OK · 0.00 s\n";
 
+/** Windows has no modes. There the ACL of the user's folder protects the file. */
+const privateMode = process.platform === "win32" ? 0o666 : 0o600;
+
 test("A pasted script with CRLF is shown with each result after its statement", async () => {
   const { quit, screen, statements, type } = open();
   await type("SELECT 'a;\r", "->");
@@ -164,15 +167,19 @@ test("The prompt still takes keys after Alt+Enter", async () => {
   expect(statements).toEqual(["SET"]);
 });
 
-test("The prompt takes keys again when the shell comes back after Ctrl+Z", async () => {
-  const kill = vi.spyOn(process, "kill").mockReturnValue(true);
-  const { quit, statements, type } = open();
-  await type("SET\u001a", "SET");
-  expect(kill).toHaveBeenCalledWith(process.pid, "SIGTSTP");
-  process.emit("SIGCONT");
-  await quit(";\r");
-  expect(statements).toEqual(["SET"]);
-});
+// Windows cannot suspend a process.
+test.skipIf(process.platform === "win32")(
+  "The prompt takes keys again when the shell comes back after Ctrl+Z",
+  async () => {
+    const kill = vi.spyOn(process, "kill").mockReturnValue(true);
+    const { quit, statements, type } = open();
+    await type("SET\u001a", "SET");
+    expect(kill).toHaveBeenCalledWith(process.pid, "SIGTSTP");
+    process.emit("SIGCONT");
+    await quit(";\r");
+    expect(statements).toEqual(["SET"]);
+  },
+);
 
 test("HELP and QUIT need no semicolon, and the end of the input ends the shell", async () => {
   const first = open();
@@ -194,7 +201,7 @@ test("The up arrow brings back whole statements, also those of earlier shells th
   await other.quit("SET;\r");
   const path = join(home, ".config", "blum", "sql-history");
   expect(readFileSync(path, "utf8")).toBe("SET;\nSELECT '--', b FROM t;\n");
-  expect(statSync(path).mode & 0o777).toBe(0o600);
+  expect(statSync(path).mode & 0o777).toBe(privateMode);
   const later = open();
   await later.quit(`${up}${up}\r`);
   expect(later.statements).toEqual(["SELECT '--', b FROM t"]);
@@ -208,7 +215,7 @@ test("The history is replaced by a file that only the user can read, and never w
   linkSync(path, old);
   await open().quit("RESET;\r");
   expect([path, old].map((file) => readFileSync(file, "utf8"))).toEqual(["RESET;\nSET;\n", "SET;\n"]);
-  expect(statSync(path).mode & 0o777).toBe(0o600);
+  expect(statSync(path).mode & 0o777).toBe(privateMode);
 });
 
 test("If the history cannot be kept, the shell says so once and goes on", async () => {

@@ -80,7 +80,8 @@ test("a position is read back as it was written", () => {
     expect(() => parsePosition(text)).toThrow("cannot be read");
 });
 
-test("a word in a command line arrives as it is", () => {
+// The console writes its commands for sh, which Windows lacks.
+test.skipIf(process.platform === "win32")("a word in a command line arrives as it is", () => {
   const words = ["orders", "a b", "it's", "$(echo no)", "`echo no`", 'quo"te', "new\nline", "*", "-x"];
   const out = execFileSync("sh", ["-c", `printf '%s\\0' ${words.map(shellWord).join(" ")}`], { encoding: "utf8" });
   expect(out.split("\0").slice(0, -1)).toEqual(words);
