@@ -28,8 +28,10 @@ export interface Profiles {
 type Environment = Readonly<Record<string, string | undefined>>;
 
 /** The path of the file with the profiles, according to the XDG Base Directory Specification. Null without a home directory. */
-export function profilePath({ HOME, XDG_CONFIG_HOME }: Environment): string | null {
-  const folder = XDG_CONFIG_HOME || (HOME ? join(HOME, ".config") : null);
+export function profilePath({ HOME, USERPROFILE, XDG_CONFIG_HOME }: Environment): string | null {
+  // Windows has no HOME.
+  const home = HOME || USERPROFILE;
+  const folder = XDG_CONFIG_HOME || (home ? join(home, ".config") : null);
   return folder === null ? null : join(folder, "blum", "profiles.json");
 }
 
