@@ -7,7 +7,7 @@ import { dirname } from "node:path";
 export function startInBackground(command: string, args: readonly string[], outputFile: string): void {
   mkdirSync(dirname(outputFile), { recursive: true });
   const output = openSync(outputFile, "w");
-  const child = spawn(command, args, { detached: true, stdio: ["ignore", output, output] });
+  const child = spawn(command, args, { detached: true, windowsHide: true, stdio: ["ignore", output, output] });
   // The process could not be started; the reason goes to the output file.
   child.on("error", (error) => appendFileSync(outputFile, `${error.message}\n`));
   child.unref();

@@ -2,6 +2,8 @@
 // reaches only this process. The program's standard input stays open until this process ends, which tells the program that its parent is gone.
 import { type ChildProcess, spawn } from "node:child_process";
 import { createInterface } from "node:readline";
+import { environmentWith, type ProcessRules, processRulesOf } from "../system/process-rules.ts";
+import { stopLine } from "./stop-signals.ts";
 
 export interface ChildOptions {
   readonly command: string;
@@ -16,14 +18,17 @@ export interface ChildOptions {
 
 export class Child {
   private readonly process: ChildProcess;
+  private readonly rules: ProcessRules;
   private hasEnded = false;
 
-  constructor(options: ChildOptions) {
-    const { args, command, environment } = options;
+  constructor(options: ChildOptions, rules = processRulesOf()) {
+    this.rules = rules;
+    const { args, command, environment = {} } = options;
     this.process = spawn(command, args, {
       detached: true,
       stdio: ["pipe", "pipe", "pipe"],
-      env: { ...process.env, ...environment },
+      env: environmentWith(process.env, environment, rules),
+      windowsHide: true,
     });
     createInterface({ input: this.process.stdout! }).on("line", options.onOutput);
     createInterface({ input: this.process.stderr! }).on("line", options.onError);
@@ -50,8 +55,10 @@ export class Child {
     this.process.stdin!.write(`${line}\n`);
   }
 
+  /** Asks the program to stop cleanly. It must listen both for SIGTERM and for `stopLine`. */
   terminate(): void {
-    this.process.kill("SIGTERM");
+    if (this.rules.canSendSignals) this.process.kill("SIGTERM");
+    else this.send(stopLine);
   }
 
   kill(): void {

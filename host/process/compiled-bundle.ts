@@ -5,6 +5,7 @@ import { createRequire } from "node:module";
 import { dirname } from "node:path";
 import { Script } from "node:vm";
 import { crc32 } from "node:zlib";
+import { isNodeItself } from "../system/runtime.ts";
 
 interface Loaded {
   readonly script: Script;
@@ -30,7 +31,7 @@ export const compiledPath = (path: string): string => `${path}.${process.version
  */
 export function loadCompiled(path: string): unknown {
   const compiled = compiledPath(path);
-  if (!existsSync(compiled) || !existsSync(path)) return undefined;
+  if (!isNodeItself() || !existsSync(compiled) || !existsSync(path)) return undefined;
   const stored = readFileSync(compiled);
   const source = readFileSync(path);
   const code = stored.subarray(checksumBytes);

@@ -3,6 +3,7 @@
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { mebibyte, sum } from "@blumfeld/core/base";
+import { isNodeItself } from "../system/runtime.ts";
 
 export interface Heap {
   /** How many bytes of lasting objects fit into the heap. */
@@ -39,6 +40,8 @@ export const systemHeap: Heap = {
   oldBytes: () =>
     sum(getHeapSpaceStatistics(), (space) => (space.space_name === "new_space" ? 0 : space.space_used_size)),
   collect() {
+    const { Bun } = globalThis as { Bun?: { gc(isSynchronous: boolean): void } };
+    if (Bun !== undefined) return Bun.gc(true);
     if (collect === undefined) {
       // Only contexts that are created after this flag is set have the function `gc`.
       setFlagsFromString("--expose-gc");
@@ -53,7 +56,7 @@ export const systemHeap: Heap = {
  * Each collection costs CPU time. Call this once, when the process starts.
  */
 export function limitHeapGrowth(percent: number): void {
-  setFlagsFromString(`--heap-growing-percent=${percent}`);
+  if (isNodeItself()) setFlagsFromString(`--heap-growing-percent=${percent}`);
 }
 
 /**
@@ -61,7 +64,7 @@ export function limitHeapGrowth(percent: number): void {
  * mostly waits: a busy one would need much more CPU time. Call this once, when the process starts.
  */
 export function holdYoungGeneration(): void {
-  setFlagsFromString("--semi-space-growth-factor=1");
+  if (isNodeItself()) setFlagsFromString("--semi-space-growth-factor=1");
 }
 
 /** The garbage of a process that is never busy is collected once in this many intervals. */
@@ -69,6 +72,7 @@ const quietIntervalsMin = 15;
 
 /** Collects garbage as if memory were short, once after each busy time. A large heap would pause the process too long. */
 export function shrinkHeapWhenIdle(intervalMs = 4000): void {
+  if (!isNodeItself()) return;
   let last = performance.eventLoopUtilization();
   let shrunkBytes = 0;
   let intervalsToWait = 0;

@@ -12,6 +12,7 @@ export * from "./open-files.ts";
 export * from "./process-list.ts";
 export * from "./read-pace.ts";
 export * from "./restarter.ts";
+export * from "./stop-pipes.ts";
 export * from "./system-clock.ts";
 export * from "./system-random.ts";
 export * from "./system-timers.ts";

@@ -3,6 +3,7 @@
 // from Node's private handles: see docs/decisions/0033-v8-flags-and-private-handles.md. In a Node.js version without
 // these handles, its ordinary sockets are used. The same holds for accepted TLS sockets.
 import net, { type OnReadOpts, type Socket } from "node:net";
+import { privateHandleOf } from "./private-handle.ts";
 
 export interface Accepted {
   /** The peer's address. Empty if the peer broke the connection off before it was accepted. */
@@ -17,7 +18,7 @@ export interface Accepted {
 
 /** Calls `accept` for each connection that `server` accepts from now on. The server must be listening already. */
 export function onAccepted(server: net.Server, accept: (accepted: Accepted) => void): void {
-  const listening = (server as unknown as { _handle?: Partial<ListeningHandle> | null })._handle;
+  const listening = privateHandleOf<ListeningHandle>(server);
   if (typeof listening?.onconnection !== "function") {
     server.on("connection", (socket) => accept(acceptedSocket(socket)));
     return;
@@ -74,7 +75,7 @@ export function decryptInto(socket: Socket, onread: OnReadOpts): Socket {
   const [current, next, callback] = ["kBuffer", "kBufferGen", "kBufferCb"].map((name) =>
     symbols.find((symbol) => symbol.description === name),
   );
-  const handle = (socket as unknown as { _handle?: { useUserBuffer?(region: Uint8Array): void } | null })._handle;
+  const handle = privateHandleOf<{ useUserBuffer(region: Uint8Array): void }>(socket);
   if (!current || !next || !callback || handle?.useUserBuffer === undefined || socket.readableLength > 0)
     return readInto(socket, onread);
   const region = (onread.buffer as () => Uint8Array)();

@@ -6,6 +6,7 @@ import type { FileBytes } from "@blumfeld/core/base";
 import { probeBytes, probeQuickMs, ReadPace, systemDeviceBlocks } from "../process/read-pace.ts";
 import { systemClock } from "../process/system-clock.ts";
 import { systemTimers } from "../process/system-timers.ts";
+import { privateHandleOf } from "./private-handle.ts";
 import { type SystemSend, systemSend } from "./system-send.ts";
 import {
   corkedBytesMin,
@@ -219,6 +220,6 @@ export class FileSender {
  * the descriptor.
  */
 export function descriptorOf(socket: Socket): number {
-  const { _handle, encrypted } = socket as unknown as { _handle?: { fd?: number } | null; encrypted?: boolean };
-  return encrypted === true ? -1 : (_handle?.fd ?? -1);
+  const { encrypted } = socket as { encrypted?: boolean };
+  return encrypted === true ? -1 : (privateHandleOf<{ fd: number }>(socket)?.fd ?? -1);
 }

@@ -111,3 +111,27 @@ describe("a name with several addresses", () => {
     }
   });
 });
+
+describe.skipIf(!addresses.includes("::1"))("127.0.0.1", () => {
+  test.each([
+    [true, "connected"],
+    [false, "ECONNREFUSED"],
+  ])("with bothLoopbacks=%s, a client of ::1 gets: %s", async (bothLoopbacks, outcome) => {
+    network = new TcpNetwork({}, undefined, bothLoopbacks);
+    const { close, host, port } = await network.listen({ host: "127.0.0.1", port: 0 }, () => handler);
+    expect([host, await dial(host, port), await dial("::1", port)]).toEqual(["127.0.0.1", "connected", outcome]);
+    await close();
+    expect(await dial("::1", port)).toBe("ECONNREFUSED");
+  });
+
+  test("is bound alone if the port is taken on ::1, but ::1 never stands in for it", async () => {
+    const listen = (host: string, port: number) => listenOn({ host, port }, () => net.createServer());
+    const { port, servers } = await listen("127.0.0.1", 0);
+    servers[0]!.close();
+    const alone = await listen("127.0.0.1", port);
+    expect(alone.servers.map((server) => server.address())).toMatchObject([{ address: "127.0.0.1", port }]);
+    servers[1]!.close();
+    await expect(listen("127.0.0.1", port)).rejects.toMatchObject({ code: "EADDRINUSE" });
+    alone.servers[0]!.close();
+  });
+});

@@ -11,6 +11,8 @@ export interface ListenPlace {
   /** The port to bind. 0: any port that is free on all of the addresses. */
   readonly port: number;
   readonly backlog?: number;
+  /** Whether 127.0.0.1 means only that address. Otherwise ::1 is bound too, because `localhost` may be either. */
+  readonly isExact?: boolean;
 }
 
 export interface BoundServers<Server extends net.Server> {
@@ -36,6 +38,17 @@ export async function listenOn<Server extends net.Server>(
   lookup: LookupFunction = systemLookup,
 ): Promise<BoundServers<Server>> {
   const addresses = await addressesOf(place.host, lookup);
+  if (place.host === "127.0.0.1" && place.isExact !== true)
+    // Nobody has asked for ::1, so a failure there must not prevent the start. One at 127.0.0.1 comes again.
+    return bindAtOnePort([place.host, "::1"], place, serverOf).catch(() => bindAll(addresses, place, serverOf));
+  return bindAtOnePort(addresses, place, serverOf);
+}
+
+async function bindAtOnePort<Server extends net.Server>(
+  addresses: readonly string[],
+  place: ListenPlace,
+  serverOf: () => Server,
+): Promise<BoundServers<Server>> {
   for (let tries = 1; ; tries++) {
     try {
       return await bindAll(addresses, place, serverOf);

@@ -43,9 +43,14 @@ export class TcpNetwork implements Network, ConnectionContext {
   private toResume: TcpConnection[] = [];
 
   private readonly lookup: LookupFunction;
+  private readonly bothLoopbacks: boolean;
 
-  /** `lookup` resolves host names for listening and connecting. */
-  constructor(limits: Partial<TcpLimits> = {}, lookup: LookupFunction = systemLookup) {
+  /**
+   * `lookup` resolves host names for listening and connecting. With `bothLoopbacks`, a listener on 127.0.0.1 also
+   * listens on ::1.
+   */
+  constructor(limits: Partial<TcpLimits> = {}, lookup: LookupFunction = systemLookup, bothLoopbacks = false) {
+    this.bothLoopbacks = bothLoopbacks;
     this.limits = { ...tcpLimitsDefault, ...limits };
     this.lookup = lookup;
     this.wheel = new TimerWheel(housekeepingTimers, systemClock, { tickMs: this.limits.deadlineTickMs });
@@ -83,7 +88,7 @@ export class TcpNetwork implements Network, ConnectionContext {
       });
     };
     const place = { host: options.host, port: options.port, backlog: options.backlog ?? backlogDefault };
-    const { host, port, servers } = await listenOn(place, serverOf, this.lookup);
+    const { host, port, servers } = await listenOn({ ...place, isExact: !this.bothLoopbacks }, serverOf, this.lookup);
     return { host, port, close: () => Promise.all(servers.map(closeServer)).then(() => {}) };
   }
 
