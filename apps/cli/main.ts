@@ -1,5 +1,6 @@
 // The blum command. Finds the command that is called, loads only its module, and turns any error into a sentence and an exit code.
 
+import { honourNohup } from "@blumfeld/host/stop-signals";
 import type { CommandRow } from "@blumfeld/terminal/command-row";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode, processIo } from "@blumfeld/terminal/io";
@@ -67,16 +68,24 @@ export async function createProgram(io: CliIo, loaded: CommandRow | undefined): 
   return program;
 }
 
-/** Ends the command without an error if the reader of its output has closed the pipe, as in `blum consume … | head`. */
-function endQuietlyOnClosedPipe(): void {
+/**
+ * Ends the command without an error if the reader of its output has closed the pipe, as in `blum consume … | head`.
+ * Writes to a closed terminal fail too, and so do messages for a parent that is gone. Neither may cut a clean stop short.
+ */
+function handleClosedOutput(): void {
   process.stdout.on("error", (error: NodeJS.ErrnoException) => {
+    if (process.stdout.isTTY) return;
     if (error.code === "EPIPE") process.exit(exitCode.ok);
     throw error;
+  });
+  process.stderr.on("error", (error: NodeJS.ErrnoException) => {
+    if (!process.stderr.isTTY && error.code !== "EPIPE") throw error;
   });
 }
 
 export async function main(): Promise<void> {
-  endQuietlyOnClosedPipe();
+  handleClosedOutput();
+  honourNohup();
   const args = process.argv.slice(2);
   const compiled = args[0] === "sql" ? (await import("./load-sql.ts")).loadCompiledSql() : undefined;
   process.exitCode = await (compiled?.runSql ?? runBlum)(args, processIo);

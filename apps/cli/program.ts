@@ -1,6 +1,7 @@
 // Commander's program for `blum`, and the exit code of a run. Imports no command, so that a bundle can hold a single one (sql-entry.ts).
 
 import { version } from "@blumfeld/core/base";
+import { withLocalExamples } from "@blumfeld/host/system";
 import { errorColors } from "@blumfeld/terminal/colors";
 import { printFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode } from "@blumfeld/terminal/io";
@@ -23,7 +24,7 @@ export function programWithoutCommands(io: CliIo): Command {
     .version(version)
     .showHelpAfterError("(blum --help shows all commands)")
     .addHelpText("after", examples);
-  program.configureOutput({ writeOut: (text) => io.out(text), writeErr: (text) => io.error(text) });
+  program.configureOutput({ writeOut: (text) => io.out(withLocalExamples(text)), writeErr: (text) => io.error(text) });
   program.exitOverride();
   return program;
 }

@@ -71,6 +71,7 @@ import { warnOfUnfinishedRestore } from "./unfinished-restore.ts";
 export interface NodeParts {
   readonly settings: BrokerSettings;
   readonly isInMemory: boolean;
+  readonly bothLoopbacks?: boolean | undefined;
   readonly logger: Logger;
   readonly loggers?: BrokerLoggers | undefined;
   readonly keyFiles?: KeyFiles | undefined;
@@ -185,7 +186,8 @@ async function composeNode(parts: NodeParts, closers: Closers): Promise<Omit<Run
   reserves.start();
   closers.push(() => reserves.close());
   const incarnationId = newIncarnationId(ports.random);
-  const network: Network = parts.ports?.network ?? new TcpNetwork(tcpLimitsFrom(settings));
+  const network: Network =
+    parts.ports?.network ?? new TcpNetwork(tcpLimitsFrom(settings), undefined, parts.bothLoopbacks);
   let metadata: MetadataNode | null = null;
   const security = nodeSecurityFrom(settings, {
     ...ports,

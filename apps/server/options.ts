@@ -27,6 +27,11 @@ export interface NodeOptions {
   readonly dataDirectory?: string | undefined;
   /** The address that the broker listens on. Default 127.0.0.1. */
   readonly host?: string | undefined;
+  /**
+   * Whether the listeners on 127.0.0.1 also listen on ::1, which `localhost` means on some machines. Default: true,
+   * unless `host`, `propertiesFile` or the setting `listeners` is given.
+   */
+  readonly bothLoopbacks?: boolean | undefined;
   /** The port that the broker listens on; 0 takes a free one. Default 9092. */
   readonly port?: number | undefined;
   /** Kafka's settings by name. They override those in the properties file. */
@@ -92,6 +97,10 @@ export function configureNode(options: NodeOptions): NodeConfiguration {
   }
   if (problems.length > 0) throw new SettingsRefused(problems);
   return { settings: outcome.settings, warnings: [...warnings, ...outcome.warnings] };
+}
+
+export function hasBothLoopbacks({ bothLoopbacks, host, properties, propertiesFile }: NodeOptions): boolean {
+  return bothLoopbacks ?? (host ?? propertiesFile ?? properties?.listeners) === undefined;
 }
 
 interface GivenSettings {

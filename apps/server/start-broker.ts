@@ -11,7 +11,7 @@ import type { FirstTopic } from "./first-topics.ts";
 import { startMetricsPage } from "./metrics-page.ts";
 import { type RunningNode, startNode } from "./node.ts";
 import type { OpeningProgress } from "./opening-progress.ts";
-import { configureNode, type NodeOptions } from "./options.ts";
+import { configureNode, hasBothLoopbacks, type NodeOptions } from "./options.ts";
 
 export interface StartOptions extends NodeOptions {
   /** Users and ACLs for a new cluster. Ignored if the cluster exists already. */
@@ -92,6 +92,7 @@ export async function startBroker(options: StartOptions = {}): Promise<RunningBr
   const parts = {
     settings,
     isInMemory,
+    bothLoopbacks: hasBothLoopbacks(options),
     logger,
     loggers,
     ...registries,

@@ -80,7 +80,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Runnin
   const { brokers = 3, host = defaultHost, port = 0, properties = {}, storage = "memory" } = options;
   if (!Number.isInteger(brokers) || brokers < 1 || brokers > clusterBrokersMax)
     throw new RangeError(`brokers=${brokers} is not an integer from 1 to ${clusterBrokersMax}`);
-  const portsOf = options.portsOf ?? machinePorts(storage);
+  const portsOf = options.portsOf ?? machinePorts(storage, options.host === undefined);
   const logger = options.logger ?? silentLogger;
   const portsById = new Map(Array.from({ length: brokers }, (_, index) => [index + 1, portsOf(index + 1)]));
   const root = storage === "file" ? dataDirectoryOf(options, portsById.get(1)!, logger) : "/memory";
@@ -122,13 +122,13 @@ function dataDirectoryOf({ dataDirectory }: ClusterOptions, ports: NodePorts, lo
   return root;
 }
 
-function machinePorts(storage: "memory" | "file"): (nodeId: number) => NodePorts {
+function machinePorts(storage: "memory" | "file", bothLoopbacks: boolean): (nodeId: number) => NodePorts {
   return () => ({
     disk: storage === "memory" ? new MemoryDisk() : brokerDisk(),
     clock: systemClock,
     timers: systemTimers,
     random: systemRandom,
-    network: new TcpNetwork(),
+    network: new TcpNetwork({}, undefined, bothLoopbacks),
   });
 }
 

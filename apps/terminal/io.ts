@@ -1,4 +1,5 @@
 // A command's standard output, standard error and environment. Tests replace them.
+import { onStopSignal } from "@blumfeld/host/stop-signals";
 
 export interface CliIo {
   /** Writes to standard output. Ignores a closed pipe. */
@@ -12,7 +13,10 @@ export interface CliIo {
   /** The width of the terminal in columns, or 80 without one. */
   readonly columnCount: number;
   readonly environment: Readonly<Record<string, string | undefined>>;
-  /** Calls `callback` on SIGINT and SIGTERM. Returns a function that removes the callback. */
+  /**
+   * Calls `callback` with SIGINT at Ctrl+C or Ctrl+Break, and with SIGTERM at any other request to stop, such as a
+   * closed terminal. Returns a function that removes the callback.
+   */
   onStopSignal(callback: (signal: "SIGINT" | "SIGTERM") => void): () => void;
   /** Ends the process immediately. */
   exit(code: number): never;
@@ -30,16 +34,7 @@ export const processIo: CliIo = {
     return process.stdout.columns ?? 80;
   },
   environment: process.env,
-  onStopSignal(callback) {
-    const onInterrupt = (): void => callback("SIGINT");
-    const onTerminate = (): void => callback("SIGTERM");
-    process.on("SIGINT", onInterrupt);
-    process.on("SIGTERM", onTerminate);
-    return () => {
-      process.off("SIGINT", onInterrupt);
-      process.off("SIGTERM", onTerminate);
-    };
-  },
+  onStopSignal,
   exit: (code) => process.exit(code),
 };
 

@@ -1,5 +1,5 @@
 // How all commands print notices, and the exit code that they then have.
-import { shellWord } from "@blumfeld/core/base";
+import { hintWord } from "@blumfeld/host/system";
 import type { ShownNotice } from "@blumfeld/service/notices";
 import { exitCode } from "@blumfeld/terminal/io";
 import { plainText } from "@blumfeld/terminal/plain-text";
@@ -15,7 +15,7 @@ export const named = (name: string, notices: readonly ShownNotice[] = []): Named
 /** Null for a passing notice, which ends with its cause. */
 export function dismissCommand({ isPassing, name, subject }: NamedNotice): string | null {
   const endOfOptions = [name, subject].some((word) => word.startsWith("-")) ? "-- " : "";
-  return isPassing ? null : `blum notice dismiss ${endOfOptions}${shellWord(name)} ${shellWord(subject)}`;
+  return isPassing ? null : `blum notice dismiss ${endOfOptions}${hintWord(name)} ${hintWord(subject)}`;
 }
 
 export function headOf({ kind, name, sinceMs, table }: NamedNotice): string {

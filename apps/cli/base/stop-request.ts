@@ -1,4 +1,6 @@
 // Detects when a long-running process should stop: at a signal, or when the process that started it is gone.
+import { createInterface } from "node:readline";
+import { raiseStopSignal, stopLine } from "@blumfeld/host/stop-signals";
 import type { CliIo } from "@blumfeld/terminal/io";
 import { supervisedVariable } from "./supervised.ts";
 
@@ -27,11 +29,14 @@ export function onStopRequest(io: CliIo, callback: (count: number) => void): voi
 
 /**
  * Calls `callback` when the `blum start` that has started this process is gone. Never calls it in a process that
- * anything else has started.
+ * anything else has started. From now on, the parent's `stopLine` acts as SIGTERM.
  */
 export function onParentGone(io: CliIo, callback: () => void): void {
   if (io.environment[supervisedVariable] !== "1") return;
-  process.stdin.on("end", callback).resume();
+  process.stdin.on("end", callback);
+  createInterface({ input: process.stdin }).on("line", (line) => {
+    if (line === stopLine) raiseStopSignal();
+  });
   // Standard input is a pipe from the process that started this one. When it ends, that process is gone. `unref` makes sure that the open pipe does not keep
   // this process running after everything else has stopped.
   (process.stdin as { unref?: () => void }).unref?.();

@@ -1,8 +1,10 @@
 // `blum start --brokers N`: a whole cluster on this machine, with a balancer. A larger N than the last time adds brokers,
 // and a smaller one drains the last ones.
+
 import { Admin } from "@blumfeld/client";
 import { Drainage } from "../balance/drainage.ts";
 import { removeBroker } from "../balance/removal.ts";
+import { nodeOptionsVariable } from "../base/supervised.ts";
 import { ServiceProcess } from "../services/service-process.ts";
 import { serviceTable } from "../services/service-table.ts";
 import { isLoopback } from "../services/surroundings.ts";
@@ -19,6 +21,7 @@ import { NodeProcess, type Nodes, type Started, type SupervisorOptions } from ".
 export interface ClusterSupervision extends SupervisorOptions {
   /** The settings from `--set` for the cluster's own balancer. Null: it gets none. */
   readonly balancer: readonly string[] | null;
+  readonly bothLoopbacks: boolean;
 }
 
 export class LocalCluster implements Nodes {
@@ -38,10 +41,11 @@ export class LocalCluster implements Nodes {
     this.#files = files;
     this.#options = options;
     this.#supervision = supervision;
+    const environment = { [nodeOptionsVariable]: JSON.stringify({ bothLoopbacks: supervision.bothLoopbacks }) };
     this.processes = files.nodes.map(
       ({ nodeId, propertiesFile }) =>
         new NodeProcess(
-          { nodeId, args: ["--config", propertiesFile], label: (line) => `node-${nodeId} | ${line}` },
+          { nodeId, args: ["--config", propertiesFile], environment, label: (line) => `node-${nodeId} | ${line}` },
           supervision,
         ),
     );

@@ -1,5 +1,6 @@
 // Lets a node of `blum start --brokers` check records by the Schema Registry that its supervisor runs.
 import { createInterface } from "node:readline";
+import { stopLine } from "@blumfeld/host/stop-signals";
 import type { CliIo } from "@blumfeld/terminal/io";
 import { registryBesideVariable } from "../base/supervised.ts";
 
@@ -11,7 +12,7 @@ export function registryOfSupervisor({ environment }: CliIo): (() => string | nu
   if (environment[registryBesideVariable] !== "1") return undefined;
   let url: string | null = null;
   createInterface({ input: process.stdin }).on("line", (line) => {
-    url = line;
+    if (line !== stopLine) url = line;
   });
   return () => url;
 }

@@ -1,7 +1,6 @@
 // `blum acl`: lists, adds and removes ACLs, and shows who may do something.
 
 import { type Acl, type AclFilter, type Admin, aclOperations, aclResourceTypes } from "@blumfeld/client";
-import { shellWord } from "@blumfeld/core/base";
 import {
   coversName,
   isPlatformResourceType,
@@ -10,6 +9,7 @@ import {
   platformResourceTypes,
   serviceResources,
 } from "@blumfeld/core/security";
+import { hintWord } from "@blumfeld/host/system";
 import { applyAccessChange, protecting, readAccess } from "@blumfeld/operations/access/access-change";
 import { newAcl, operationOf, patternOf, refuse, resourceOf, resourceText } from "@blumfeld/operations/access/acl-text";
 import { authorizerOf } from "@blumfeld/operations/access/authorizer-of";
@@ -190,7 +190,7 @@ async function notesOnAllowing(admin: Admin, acls: readonly Acl[]): Promise<stri
       acls.some(({ operation }) => [acl.operation, operation].includes("all") || operation === acl.operation),
   );
   if (denying !== undefined) {
-    const removal = `blum acl remove ${shellWord(resourceText(denying))} --principal ${shellWord(principal)} --permission deny`;
+    const removal = `blum acl remove ${hintWord(resourceText(denying))} --principal ${hintWord(principal)} --permission deny`;
     return [`An entry that denies ${denying.operation} wins over this one. To remove it: ${removal}`];
   }
   const isDenied = (needed: Acl): boolean =>

@@ -1,6 +1,7 @@
 // `blum role`: gives users permissions by roles instead of single ACLs.
 
 import type { Acl, Admin } from "@blumfeld/client";
+import { hintWord } from "@blumfeld/host/system";
 import {
   applyAccessChange,
   granting,
@@ -209,7 +210,7 @@ function grantOf(role: Role, { principal, scope }: GrantWords, flags: GrantFlags
   if (scope === undefined && isScoped(role))
     throw new CliFailure(
       `${role.name} needs a scope`,
-      `blum role grant ${role.name} ${principal} 'orders-*', or '*' for everything`,
+      `blum role grant ${role.name} ${principal} ${hintWord("orders-*")}, or ${hintWord("*")} for everything`,
       exitCode.usage,
     );
   return { role: role.name, principal, scope: scope ?? "*", host: flags.host ?? "*" };

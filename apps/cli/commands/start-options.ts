@@ -36,11 +36,18 @@ export interface StartFlags {
 
 /** The options of a single node, with what --secure creates for it. */
 export async function nodeOf(io: CliIo, flags: StartFlags, server: Server, restore: StartRestore | null) {
-  const plain = withAdvertised(flags, await withVariables(io, flags, optionsOf(flags, server)));
+  const typed = { ...optionsOf(flags, server), bothLoopbacks: isHostDefault(flags) };
+  const plain = withAdvertised(flags, await withVariables(io, flags, typed));
   if (flags.secure !== true) return { node: plain, secure: null };
   const place = securePlaceOf(flags, server);
   const secure = await secureFolderOf(flags, plain, place, server, restore);
   return { node: securedBy(secure, { ...plain, dataDirectory: place.data }), secure };
+}
+
+/** Whether the user has named no host to listen on. A port alone, as in `--listen 9192`, names none. */
+export function isHostDefault({ config, env, listen = "", set }: StartFlags): boolean {
+  const hasListeners = config !== undefined || env === true || set.some((text) => /^\s*listeners\s*=/.test(text));
+  return !hasListeners && /^:?\d*$/.test(listen);
 }
 
 export async function withVariables(io: CliIo, flags: StartFlags, options: StartOptions): Promise<StartOptions> {

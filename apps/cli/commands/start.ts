@@ -14,12 +14,21 @@ import type { Nodes, SupervisorOptions } from "../cluster/supervisor.ts";
 import { registryOfSupervisor } from "../cluster/supervisor-registry.ts";
 import type { ConsoleDoor } from "../console/console-door.ts";
 import { refuseFewerCores } from "../cores/core-directories.ts";
+import { listenForStop } from "../kafka-scripts/stop-nodes.ts";
 import type { ServiceProcesses } from "../services/service-processes.ts";
 import { type ServiceRow, serviceTable } from "../services/service-table.ts";
 import type { Surroundings } from "../services/surroundings.ts";
 import { withRestore } from "../standby/restore-options.ts";
 import type { StartRestore } from "../standby/start-restore.ts";
-import { nodeOf, optionsOf, type StartFlags, surroundingsOf, withAdvertised, withVariables } from "./start-options.ts";
+import {
+  isHostDefault,
+  nodeOf,
+  optionsOf,
+  type StartFlags,
+  surroundingsOf,
+  withAdvertised,
+  withVariables,
+} from "./start-options.ts";
 
 const examples = `
 Examples:
@@ -35,7 +44,7 @@ Examples:
   blum start --demo                            a shop's events flow through a schema, connectors, SQL and Streams
   blum start --set log.retention.hours=24 --metrics :9400
 
-SIGTERM and the first Ctrl+C stop cleanly; the second Ctrl+C stops at once.
+SIGTERM, closing the terminal and the first Ctrl+C stop cleanly; the second Ctrl+C stops at once.
 Every setting: docs/configuration.md`;
 
 /** The prefix of the console's settings in --set. */
@@ -99,6 +108,7 @@ export function createStartCommand(io: CliIo, services: readonly ServiceRow[] = 
       const beside = await servicesOf(io, given, services);
       const own = beside === null ? given : { ...given, set: beside.brokerSettings };
       const restore = await restoreOf(io, flags);
+      await listenForStop(io, flags.config ?? null);
       await ((flags.brokers ?? flags.cores) === undefined ? start : startNodes)(io, own, beside, restore);
     });
 }
@@ -151,14 +161,14 @@ async function localCluster(flags: StartFlags, supervision: SupervisorOptions): 
   );
   const say = (line: string): void => supervision.io.error(`${line}\n`);
   const options = { brokerCount: Number(flags.brokers), dataDirectory, host, port, properties, say };
-  return LocalCluster.plan(options, { ...supervision, balancer });
+  return LocalCluster.plan(options, { ...supervision, balancer, bothLoopbacks: isHostDefault(flags) });
 }
 
 async function machine(flags: StartFlags, supervision: SupervisorOptions): Promise<Nodes> {
   const [server, { coreCountOf, Machine }] = await Promise.all([import("blumfeld"), import("../cores/machine.ts")]);
   const count = coreCountOf(flags.cores!);
   const options = await withVariables(supervision.io, flags, optionsOf(flags, server));
-  return Machine.plan(count, withAdvertised(flags, options), supervision);
+  return Machine.plan(count, { ...withAdvertised(flags, options), bothLoopbacks: isHostDefault(flags) }, supervision);
 }
 
 /** Runs a process for each broker, until a signal arrives. */

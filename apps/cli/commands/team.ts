@@ -1,6 +1,7 @@
 // `blum team`: gives a team a prefix with everything that its work needs, and shares topics and tables between teams.
 import { type Admin, KafkaError } from "@blumfeld/client";
-import { commaList, shellWord, someOf } from "@blumfeld/core/base";
+import { commaList, someOf } from "@blumfeld/core/base";
+import { hintWord } from "@blumfeld/host/system";
 import {
   type AccessChange,
   applyAccessChange,
@@ -188,7 +189,7 @@ async function notesOn(admin: Admin, access: ClusterAccess, team: Team, former: 
   const users = joined.length === 0 ? [] : (await admin.describeUsers()).map(({ name }) => `User:${name}`);
   // A cluster without any password has its users elsewhere, for example at an identity provider.
   for (const member of users.length === 0 ? [] : joined.filter((principal) => !users.includes(principal)))
-    notes.push(`${member} has no password yet: blum user set ${shellWord(member.slice("User:".length))}`);
+    notes.push(`${member} has no password yet: blum user set ${hintWord(member.slice("User:".length))}`);
   return notes;
 }
 

@@ -1,5 +1,6 @@
 // `blum test -- COMMAND…`: runs a cluster in memory while the command runs. The command uses the terminal, and its exit code becomes that of `blum test`.
 
+import { ArgumentsRefused } from "@blumfeld/host/system";
 import { collect, parsePairs } from "@blumfeld/terminal/connection/flags";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode } from "@blumfeld/terminal/io";
@@ -64,6 +65,8 @@ async function test([command, ...args]: string[], flags: TestFlags): Promise<voi
     };
     process.exitCode = await runInForeground({ command: command!, args, environment });
   } catch (error) {
+    if (error instanceof ArgumentsRefused)
+      throw new CliFailure(error.message, "pass the text in a file or an environment variable", notExecutableCode);
     const { code, syscall } = error as { code?: string; syscall?: string };
     if (syscall?.startsWith("spawn") !== true) throw error;
     const isMissing = code === "ENOENT";

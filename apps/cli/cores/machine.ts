@@ -66,8 +66,9 @@ export class Machine implements Nodes {
       // A topic may need all brokers, and the others start only when the first is ready.
       const topics = core === count - 1 ? own.topics : undefined;
       const declaredUsers = core === 0 ? own.declaredUsers : undefined;
+      const { bothLoopbacks } = own;
       const environment = {
-        [nodeOptionsVariable]: JSON.stringify({ properties: own.properties, topics, declaredUsers }),
+        [nodeOptionsVariable]: JSON.stringify({ properties: own.properties, topics, declaredUsers, bothLoopbacks }),
       };
       return new NodeProcess({ nodeId, args: argumentsOf(own), environment, label, restartMs }, supervision);
     });

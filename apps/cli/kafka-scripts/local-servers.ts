@@ -16,7 +16,7 @@ const processLine = /^\s*(\d+)\s+(\d+)\s+(.*)$/;
  * Matches the command line of a node, which runs with Node.js or as a single executable. Does not match the command line of the shell that started the node.
  */
 const serverCommand =
-  /^(?:\S*node\s+(?:--?\S+\s+)*)?\S*blum(?:\.mjs)?\s+(start|kafka-server-start(?:\.sh)?)(?:\s+(.*))?$/;
+  /^(?:\S*(?:node|bun)\s+(?:--?\S+\s+)*)?\S*blum(?:\.mjs|-(?:linux|macos)-\w+)?\s+(start|kafka-server-start(?:\.sh)?)(?:\s+(.*))?$/;
 
 /**
  * Finds the nodes in the output of `ps`. `processes`: lines with pid, parent's pid and arguments. Omits nodes that a supervisor has started, because the

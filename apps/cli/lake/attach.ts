@@ -2,8 +2,8 @@
 
 import type { RestCatalog } from "@blumfeld/catalog/client";
 import { localPath, servesFilesProperty, storedLocation } from "@blumfeld/catalog/stores";
-import { shellWord } from "@blumfeld/core/base";
 import { basicAuthorization } from "@blumfeld/host/http";
+import { hintWord, shellRulesOf } from "@blumfeld/host/system";
 import type { Properties } from "@blumfeld/iceberg/format";
 import { type CliIo, report } from "@blumfeld/terminal/io";
 import { catalogOf, catalogUrl, type LakeFlags } from "./lake-flags.ts";
@@ -27,7 +27,7 @@ const escaped = (text: string, quote: string): string => quote + text.replace(/[
 const javaTrust = ({ authority }: ReaderLogin): string =>
   authority === null
     ? ""
-    : `# Java has to trust the catalog first: keytool -importcert -cacerts -alias blum -file ${shellWord(authority)}`;
+    : `# Java has to trust the catalog first: keytool -importcert -cacerts -alias blum -file ${hintWord(authority)}`;
 
 /** Returns the statements that make the header Authorization, and then its expression. */
 function duckdbLogin({ login: { basic, passwordFile, token }, withPassword }: Lake): [before: string, header: string] {
@@ -109,16 +109,18 @@ const statements = {
   },
   spark: ({ hasLogin, login, properties, url }: Lake) => [
     javaTrust(login),
-    "spark-sql --packages org.apache.iceberg:iceberg-spark-runtime-4.1_2.13:1.12.0,org.apache.iceberg:iceberg-aws-bundle:1.12.0 \\",
-    ...["=org.apache.iceberg.spark.SparkCatalog", ".type=rest", `.uri=${url}`]
-      .concat(
-        hasLogin
-          ? [".rest.auth.type=basic", ".rest.auth.basic.username=USER", ".rest.auth.basic.password=PASSWORD"]
-          : [],
-      )
-      .concat(properties[servesFilesProperty] ? [".header.X-Iceberg-Access-Delegation=vended-credentials"] : [])
-      .map((option) => `  --conf ${shellWord(`spark.sql.catalog.blum${option}`)} \\`),
-    "  --conf spark.sql.defaultCatalog=blum",
+    [
+      "spark-sql --packages org.apache.iceberg:iceberg-spark-runtime-4.1_2.13:1.12.0,org.apache.iceberg:iceberg-aws-bundle:1.12.0",
+      ...["=org.apache.iceberg.spark.SparkCatalog", ".type=rest", `.uri=${url}`]
+        .concat(
+          hasLogin
+            ? [".rest.auth.type=basic", ".rest.auth.basic.username=USER", ".rest.auth.basic.password=PASSWORD"]
+            : [],
+        )
+        .concat(properties[servesFilesProperty] ? [".header.X-Iceberg-Access-Delegation=vended-credentials"] : [])
+        .map((option) => `--conf ${hintWord(`spark.sql.catalog.blum${option}`)}`),
+      "--conf spark.sql.defaultCatalog=blum",
+    ].join(shellRulesOf().continuation),
   ],
   async clickhouse({ catalog, properties: { "s3.endpoint": endpoint } }: Lake) {
     const lines = ["-- These views read the tables' folders, without the catalog."];

@@ -2,7 +2,8 @@
 // these before it creates anything.
 import type { RestCatalog } from "@blumfeld/catalog/client";
 import type { Admin } from "@blumfeld/client";
-import { groupBy, shellWord } from "@blumfeld/core/base";
+import { groupBy } from "@blumfeld/core/base";
+import { hintWord } from "@blumfeld/host/system";
 import { writersOf } from "@blumfeld/iceberg/format";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { plainText } from "@blumfeld/terminal/plain-text";
@@ -25,7 +26,7 @@ export function refuseClashes(ways: readonly TableWay[], isChosen: boolean): voi
   const pattern = `(?-i)(?!(?:${[...surplus].map(literalPattern).join("|")})$).*`;
   const leaveOut = isChosen
     ? "leave one out of --tables, where a pattern that begins with (?-i) minds the case"
-    : `leave out ${[...surplus].join(", ")} with --tables ${shellWord(pattern)}`;
+    : `leave out ${[...surplus].join(", ")} with --tables ${hintWord(pattern)}`;
   throw new CliFailure(
     plainText(`the tables ${one.table} and ${other.table} ${outcome}, so nothing was created`),
     plainText(`rename one of them, or ${leaveOut}`),

@@ -5,6 +5,7 @@ import { decodeWorkerState } from "@blumfeld/connect/client";
 import { someOf } from "@blumfeld/core/base";
 import { type Finding, ok, problem, warning } from "@blumfeld/core/base/findings";
 import { ApiKey } from "@blumfeld/core/protocol";
+import { hintWord } from "@blumfeld/host/system";
 import { calledServices } from "@blumfeld/terminal/connection/service-address";
 import { dismissCommand, headOf, named } from "../base/notice-text.ts";
 import { type Holder, holderKinds, type NoticeService, type NoticeSurvey, serviceOfHolder } from "./notice-services.ts";
@@ -31,7 +32,7 @@ export function noticeFindings({ answered, failures, holders }: NoticeSurvey): F
 const failureSteps = {
   connector: "`blum connector status NAME` says why",
   job: "`blum sql jobs` says why",
-  query: "`blum ksql 'EXPLAIN ID'` says why",
+  query: `\`blum ksql ${hintWord("EXPLAIN ID")}\` says why`,
 } as const;
 
 /** A failed job stays in the gateway's list after it was given up, so it is only a warning. */

@@ -1,4 +1,5 @@
 // The text with which `blum start --secure` explains the users and how clients log in.
+import { hintWord } from "@blumfeld/host/system";
 
 /** The broker's super user, which may do everything. */
 export const adminName = "admin";
@@ -8,10 +9,10 @@ export const appName = "app";
 /** Returns the text that `blum start --secure` prints. `path`: the folder with the clients' files, in the form in which the user should see it. */
 export function howToConnect(path: string): string {
   return `log in as ${appName} (topics, groups and transactions) or as ${adminName} (everything), with the files in ${path}:
-  blum        blum topic list --command-config ${path}/${adminName}.properties
+  blum        blum topic list --command-config ${hintWord(`${path}/${adminName}.properties`)}
   Java        the properties of ${path}/${appName}.properties; tools: --command-config, --consumer.config
-  librdkafka  kcat -F ${path}/${appName}.librdkafka -L
-  Node        new Producer(producerOptionsFromProperties(readFileSync("${path}/${appName}.properties", "utf8")).options)
+  librdkafka  kcat -F ${hintWord(`${path}/${appName}.librdkafka`)} -L
+  Node        new Producer(producerOptionsFromProperties(readFileSync(${JSON.stringify(`${path}/${appName}.properties`)}, "utf8")).options)
   browser     the user and the password that stand in ${path}/${adminName}.properties
 `;
 }

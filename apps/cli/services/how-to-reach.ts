@@ -1,6 +1,7 @@
 // What `blum start --with` says when its services are ready: who can reach them, and how the other `blum` commands find
 // them.
-import { shellWord } from "@blumfeld/core/base";
+import { join } from "node:path";
+import { shellRulesOf } from "@blumfeld/host/system";
 import { adminName } from "../secure/how-to-connect.ts";
 import type { ReadyService } from "./service-process.ts";
 import type { ServiceRow } from "./service-row.ts";
@@ -41,11 +42,11 @@ export function whoCanReach(services: readonly ReachedService[], { isBrokerOpen 
  */
 export function howToReach(services: readonly ReachedService[], { bootstrap, secureDirectory }: Surroundings): string {
   const variables = new Map<string, string>();
-  if (secureDirectory !== null) variables.set("BLUM_COMMAND_CONFIG", `${secureDirectory}/${adminName}.properties`);
+  if (secureDirectory !== null) variables.set("BLUM_COMMAND_CONFIG", join(secureDirectory, `${adminName}.properties`));
   else if (!bootstrap.split(",").includes("127.0.0.1:9092")) variables.set("BLUM_BOOTSTRAP", bootstrap);
   for (const { row, url, usualPort } of services)
     if (row.variable !== undefined && url !== `http://127.0.0.1:${usualPort}`) variables.set(row.variable, url);
   if (variables.size === 0) return "";
-  const words = [...variables].map(([name, value]) => `${name}=${shellWord(value)}`);
-  return `To reach them with blum commands in another terminal:\n  export ${words.join(" ")}\n`;
+  const lines = shellRulesOf().setVariables(variables);
+  return `To reach them with blum commands in another terminal:\n  ${lines.join("\n  ")}\n`;
 }

@@ -1,6 +1,6 @@
 // What `blum verify` prints: its progress, and the outcome for each table.
 import type { CopyFacts, RowDifference, Verification, VerificationResult } from "@blumfeld/connect/client";
-import { shellWord } from "@blumfeld/core/base";
+import { hintWord } from "@blumfeld/host/system";
 import { plainText } from "@blumfeld/terminal/plain-text";
 import { textTable } from "@blumfeld/terminal/text-table";
 import { type ShowProgress, showRows } from "../base/progress-bar.ts";
@@ -85,10 +85,10 @@ export function outcomeText(outcome: Outcome): string {
   const notes = [
     differences.length < differenceCount && `these are the first ${differences.length}`,
     unsettled !== null && `${countOf(unsettled.count, "row")} may differ or be in flight: ${unsettled.reason}`,
-    unsettled !== null && `next: blum connector status ${shellWord(outcome.sink)}, or a longer --wait`,
+    unsettled !== null && `next: blum connector status ${hintWord(outcome.sink)}, or a longer --wait`,
     rangesLeft > 0 && `the checksums also differ in ${countOf(rangesLeft, "range")} of keys, whose rows were not read`,
     ...skipped.map(({ column, reason }) => `the column ${column} was not compared: ${reason}`),
-    skipped.length > 0 && `to accept that, add: --ignore ${skipped.map(({ column }) => shellWord(column)).join(" ")}`,
+    skipped.length > 0 && `to accept that, add: --ignore ${skipped.map(({ column }) => hintWord(column)).join(" ")}`,
     ignored.length > 0 && `ignored: ${ignored.join(", ")}`,
     repair !== null && `repair: ${repair}`,
   ];

@@ -1,5 +1,5 @@
 // Says why a group is behind, how serious that is, and what to do.
-import { shellWord } from "@blumfeld/core/base";
+import { hintWord } from "@blumfeld/host/system";
 import { durationText } from "../base/duration-text.ts";
 import type { Cause } from "./cause.ts";
 import { percent } from "./heat.ts";
@@ -35,13 +35,13 @@ function serviceAdviceOf(group: string): string | null {
   const notices = "`blum notice list` shows whether a notice has stopped it";
   const connector = /^connect-(.+)$/.exec(group)?.[1];
   if (connector !== undefined)
-    return `\`blum connector status ${shellWord(connector)}\` shows the state of its connector, and ${notices}`;
+    return `\`blum connector status ${hintWord(connector)}\` shows the state of its connector, and ${notices}`;
   if (!group.startsWith("_confluent-ksql-")) return null;
-  return `\`blum ksql 'SHOW QUERIES;'\` shows the state of its query, and ${notices}`;
+  return `\`blum ksql ${hintWord("SHOW QUERIES;")}\` shows the state of its query, and ${notices}`;
 }
 
 export function adviceOf(group: string, cause: Cause): string {
-  const name = shellWord(group);
+  const name = hintWord(group);
   const ofService = serviceAdviceOf(group);
   if (ofService !== null && (cause.kind === "nobody" || cause.kind === "stuck")) return ofService;
   switch (cause.kind) {

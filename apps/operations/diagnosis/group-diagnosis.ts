@@ -1,7 +1,8 @@
 // Watches groups for a while and gathers the facts for `causeOf`, for `blum group why`, the doctor and the console.
 import type { Admin, ListedGroup } from "@blumfeld/client";
-import { shellWord, someOf } from "@blumfeld/core/base";
+import { someOf } from "@blumfeld/core/base";
 import { type Finding, ok, problem, warning } from "@blumfeld/core/base/findings";
+import { hintWord } from "@blumfeld/host/system";
 import { durationText } from "../base/duration-text.ts";
 import { OperationFailure } from "../base/failure.ts";
 import { partitionsOf } from "../groups/offsets.ts";
@@ -72,7 +73,7 @@ export async function diagnoseGroups(
   if (shared !== undefined)
     throw new OperationFailure(
       `${shared} is a share group, which commits no offsets`,
-      `\`blum share-group describe ${shellWord(shared)}\` shows its lag`,
+      `\`blum share-group describe ${hintWord(shared)}\` shows its lag`,
     );
   const names = groups.map(({ groupId }) => groupId);
   const memberships = new Map(names.map((name) => [name, new Membership()]));
@@ -138,7 +139,7 @@ async function judge(admin: Admin, watched: Watched, options: SampleOptions): Pr
       nextStep: adviceOf(group, verdict),
     });
   else if (options.sampleMs === 0 && isWatchedLate(watched))
-    findings.push(warning("groups", behind, `\`blum group why ${shellWord(group)}\` watches it to find the cause`));
+    findings.push(warning("groups", behind, `\`blum group why ${hintWord(group)}\` watches it to find the cause`));
   else if (positions.length > 0 && beyond.length === 0) findings.push(quietFinding(watched, lag));
   if (beyond[0] !== undefined) findings.push(beyondEndFinding(group, beyond[0], beyond.length - 1));
   if (heat !== null) findings.push(heatFinding(load!.topic, heat));
@@ -187,7 +188,7 @@ function beyondEndFinding(group: string, { end, offset, partition, topic }: Posi
   return problem(
     "offsets",
     `${topic}-${partition}: group ${group} has committed offset ${offset}, but the partition ends at ${end}${more}`,
-    `records were lost, or the offset belongs to another topic or cluster, so a member may skip records; stop the members and run \`blum group reset ${shellWord(group)} --topic ${topic} --partition ${partition} --to POSITION --yes\``,
+    `records were lost, or the offset belongs to another topic or cluster, so a member may skip records; stop the members and run \`blum group reset ${hintWord(group)} --topic ${topic} --partition ${partition} --to POSITION --yes\``,
   );
 }
 

@@ -1,8 +1,9 @@
 // Finds who can read or change the services' own topics and the audit log, and teams whose prefixes overlap.
 import { type AclOperationName, type Admin, aclOperations, aclResourceTypes, KafkaError } from "@blumfeld/client";
-import { shellWord, someOf } from "@blumfeld/core/base";
+import { someOf } from "@blumfeld/core/base";
 import { type Finding, ok, problem } from "@blumfeld/core/base/findings";
 import { coversName, reaches, type ServiceResource } from "@blumfeld/core/security";
+import { hintWord } from "@blumfeld/host/system";
 import { accessAfter, type ClusterAccess, protecting, readAccess } from "../access/access-change.ts";
 import { authorizerOf } from "../access/authorizer-of.ts";
 import { brokerSetting, isTrusted, patternText, serviceResourceIn } from "../access/protection.ts";
@@ -50,7 +51,7 @@ export function exposureFindings({ access, isOpenWithoutAcls, reported, topics }
   if (existing.length === 0) return [];
   const now = reachersOf(access, existing);
   const repaired = reachersOf(accessAfter(access, protecting(access, unknown)), existing);
-  const repair = ["blum acl protect", ...unknown.map((resource) => shellWord(patternText(resource)))].join(" ");
+  const repair = ["blum acl protect", ...unknown.map((resource) => hintWord(patternText(resource)))].join(" ");
   const findings: Finding[] = [];
   const meant: string[] = [];
   for (const [principal, abilities] of now) {
@@ -59,7 +60,7 @@ export function exposureFindings({ access, isOpenWithoutAcls, reported, topics }
         problem(
           check,
           `every user ${abilities}`,
-          "replace the entries for User:* on these topics by entries for single users or longer prefixes; `blum acl list --principal 'User:*'` shows them",
+          `replace the entries for User:* on these topics by entries for single users or longer prefixes; \`blum acl list --principal ${hintWord("User:*")}\` shows them`,
         ),
       );
     else if (repaired.get(principal) !== abilities)
@@ -67,7 +68,7 @@ export function exposureFindings({ access, isOpenWithoutAcls, reported, topics }
         problem(
           check,
           `${principal} ${abilities}`,
-          `\`${repair}\` denies that; add --except ${shellWord(principal)} if a service logs in as this user`,
+          `\`${repair}\` denies that; add --except ${hintWord(principal)} if a service logs in as this user`,
         ),
       );
     else meant.push(isTrusted(access.acls, principal) ? principal : `${principal} (${abilities})`);

@@ -1,8 +1,9 @@
 // Decides what a user may do in a service, by the cluster's ACLs. Brokers answer for their own resources, through the
 // user's connection. The entries for the platform's resources are read with the service's connection.
 import { type Admin, aclOperations, KafkaError } from "@blumfeld/client";
-import { type Clock, housekeepingMs, type Logger, shellWord, type Timers } from "@blumfeld/core/base";
+import { type Clock, housekeepingMs, type Logger, type Timers } from "@blumfeld/core/base";
 import { isAdministratorBy, PlatformAcls, type PlatformRight } from "@blumfeld/core/security";
+import { hintWord } from "@blumfeld/host/system";
 import { HttpError } from "../http/http-error.ts";
 import { RecentAnswer, recheckMs } from "../login/recent-answer.ts";
 import type { ScramUsers } from "../login/scram-users.ts";
@@ -83,7 +84,7 @@ export class Rights {
   async requireAdministrator(user: User, what: string): Promise<void> {
     if ((await this.of(user)).isAdministrator || (await this.of(user, 0)).isAdministrator) return;
     this.#parts.audit.access(user.name, { operation: "alter", type: "cluster", name: "kafka-cluster" }, false);
-    const nextStep = `only an administrator may: blum role grant admin ${shellWord(`User:${user.name}`)} '*'`;
+    const nextStep = `only an administrator may: blum role grant admin ${hintWord(`User:${user.name}`)} ${hintWord("*")}`;
     throw new HttpError(403, `User:${user.name} may not ${what}; ${nextStep}`, { code: 40301 });
   }
 

@@ -1,5 +1,5 @@
 // What one user may do with the platform's resources at one moment.
-import { shellWord } from "@blumfeld/core/base";
+
 import type {
   PlatformAcls,
   PlatformOperation,
@@ -8,6 +8,7 @@ import type {
   ResourcePattern,
   Verdict,
 } from "@blumfeld/core/security";
+import { hintWord } from "@blumfeld/host/system";
 import type { Access } from "./audit.ts";
 
 export interface RightOptions {
@@ -69,4 +70,4 @@ export class UserRights {
 
 /** The next step for a user who lacks a right. */
 export const grantingStep = (user: string | null, { name, operation, type }: Access): string =>
-  `an administrator can give it: blum acl add allow ${shellWord(`User:${user}`)} ${operation} ${shellWord(`${type}:${name}`)}`;
+  `an administrator can give it: blum acl add allow ${hintWord(`User:${user}`)} ${operation} ${hintWord(`${type}:${name}`)}`;

@@ -2,8 +2,9 @@
 // topic, encrypted with a key that only the services have. No method gives a value to anything but its users' work.
 //
 //   shop-db   {"owner":"ana","changedBy":"ana","changedMs":1798…,"key":"5f0c19aa","value":"BASE64"}
-import { OneAtATime, secretNamePattern, shellWord } from "@blumfeld/core/base";
+import { OneAtATime, secretNamePattern } from "@blumfeld/core/base";
 import { nonceBytes, open, seal } from "@blumfeld/host/security";
+import { hintWord } from "@blumfeld/host/system";
 import { HttpError } from "../http/http-error.ts";
 import type { User } from "../login/user.ts";
 import { grantingStep, type UserRights } from "../rights/user-rights.ts";
@@ -169,7 +170,7 @@ export class SecretStore {
     const secret = this.#secrets.get(name);
     if (secret !== undefined && mayUse(rights, name, secret)) return secret;
     if (secret === undefined)
-      throw new HttpError(403, `There is no secret ${name}; store it with: blum secret set ${shellWord(name)}`, {
+      throw new HttpError(403, `There is no secret ${name}; store it with: blum secret set ${hintWord(name)}`, {
         code: 40301,
       });
     const right = { operation: "read", type: "secret", name } as const;
