@@ -2,6 +2,7 @@
 // started, the program listens at the address itself. The bytes that the first clients have sent until then are passed on to it unchanged, whatever their
 // protocol.
 import { connect, createServer, type Server, type Socket } from "node:net";
+import { listenOn } from "../transport/listening.ts";
 
 export interface DoorbellOptions {
   readonly host: string;
@@ -16,48 +17,63 @@ const waitingMax = 16;
 const waitMsMax = 60_000;
 
 export class Doorbell {
-  readonly port: number;
+  #port: number;
   readonly #options: DoorbellOptions;
   readonly #waiting = new Set<Socket>();
-  #server: Server | null;
+  /** One for each address. Empty while the port is left to the program. */
+  #servers: readonly Server[] = [];
   #isClosed = false;
 
-  private constructor(options: DoorbellOptions, server: Server, port: number) {
+  private constructor(options: DoorbellOptions) {
     this.#options = options;
-    this.#server = server;
-    this.port = port;
-    this.#receive(server);
+    this.#port = options.port;
+  }
+
+  get port(): number {
+    return this.#port;
   }
 
   /** Begins to listen at the address. Rejects with the system's error if the address is already in use. */
   static async hang(options: DoorbellOptions): Promise<Doorbell> {
-    const server = await listen(options.host, options.port);
-    return new Doorbell(options, server, (server.address() as { port: number }).port);
+    const doorbell = new Doorbell(options);
+    await doorbell.#listen();
+    return doorbell;
   }
 
   /** Stops listening and closes the connections that still wait for the program. If the program has already started, it keeps running. */
   close(): void {
     this.#isClosed = true;
-    this.#server?.close();
+    this.#freePort();
     for (const socket of this.#waiting) socket.destroy();
   }
 
-  #receive(server: Server): void {
-    server.on("connection", (socket) => {
-      socket.on("error", () => socket.destroy());
-      socket.on("close", () => this.#waiting.delete(socket));
-      if (this.#waiting.size >= waitingMax) return void socket.destroy();
-      socket.setTimeout(waitMsMax, () => socket.destroy());
-      this.#waiting.add(socket);
-      if (this.#server === server) void this.#open(server);
-    });
+  async #listen(): Promise<void> {
+    // These servers alone do not keep the process running: the process may end while no client has connected yet.
+    const serverOf = (): Server => createServer({ pauseOnConnect: true }, (socket) => this.#receive(socket)).unref();
+    const { port, servers } = await listenOn({ host: this.#options.host, port: this.#port }, serverOf);
+    this.#port = port;
+    this.#servers = servers;
+    if (this.#isClosed) this.#freePort();
   }
 
-  async #open(server: Server): Promise<void> {
+  #freePort(): void {
+    for (const server of this.#servers) server.close();
+    this.#servers = [];
+  }
+
+  #receive(socket: Socket): void {
+    socket.on("error", () => socket.destroy());
+    socket.on("close", () => this.#waiting.delete(socket));
+    if (this.#waiting.size >= waitingMax) return void socket.destroy();
+    socket.setTimeout(waitMsMax, () => socket.destroy());
+    this.#waiting.add(socket);
+    if (this.#servers.length > 0) void this.#open();
+  }
+
+  async #open(): Promise<void> {
     const { answer, host } = this.#options;
-    this.#server = null;
     // This frees the port at once, so that the program that `answer` starts can listen at it. Connections that were already accepted stay open.
-    server.close();
+    this.#freePort();
     try {
       await answer(this.port);
       for (const socket of this.#waiting) passOn(socket, host, this.port);
@@ -70,32 +86,16 @@ export class Doorbell {
 
   /** Call this when the program has ended: the next client then starts it again. */
   async hangAgain(): Promise<void> {
-    if (!this.#isClosed && this.#server === null) await this.#listenAgain();
+    if (!this.#isClosed && this.#servers.length === 0) await this.#listenAgain();
   }
 
   async #listenAgain(): Promise<void> {
     try {
-      this.#server = await listen(this.#options.host, this.port);
-      if (this.#isClosed) this.#server.close();
-      else this.#receive(this.#server);
+      await this.#listen();
     } catch {
       // While this process did not listen, the port was free, and another program has taken it.
-      this.#server = null;
     }
   }
-}
-
-function listen(host: string, port: number): Promise<Server> {
-  const server = createServer({ pauseOnConnect: true });
-  return new Promise((resolve, reject) => {
-    server.once("error", reject);
-    server.listen(port, host, () => {
-      server.off("error", reject);
-      // This server alone does not keep the process running: the process may end while no client has connected yet.
-      server.unref();
-      resolve(server);
-    });
-  });
 }
 
 function passOn(client: Socket, host: string, port: number): void {
