@@ -12,8 +12,10 @@ interface Loaded {
   readonly exports: unknown;
 }
 
+type Require = (name: string) => unknown;
+
 type ModuleFunction = (
-  require: NodeJS.Require,
+  require: Require,
   module: { exports: unknown },
   exports: unknown,
   file: string,
@@ -32,13 +34,16 @@ export const compiledPath = (path: string): string => `${path}.${process.version
 export function loadCompiled(path: string): unknown {
   const compiled = compiledPath(path);
   if (!isNodeItself() || !existsSync(compiled) || !existsSync(path)) return undefined;
-  const stored = readFileSync(compiled);
-  const source = readFileSync(path);
+  return loadStored(path, readFileSync(path), readFileSync(compiled));
+}
+
+/** Like `loadCompiled`, for the contents of both files. */
+export function loadStored(path: string, source: Buffer, stored: Buffer, requireModule?: Require): unknown {
   const code = stored.subarray(checksumBytes);
   // V8 checks only the lengths of the bundle and of its compiled code. So compare the checksum: compiled code that was damaged or made from another bundle
   // would crash the process.
   if (!checksum(source, code).equals(stored.subarray(0, checksumBytes))) return undefined;
-  return load(path, source, code).exports;
+  return load(path, source, code, requireModule).exports;
 }
 
 /**
@@ -60,7 +65,7 @@ function checksum(source: Buffer, code: Buffer): Buffer {
 }
 
 /** Runs a bundle as Node.js runs a CommonJS module. The bundle must not contain `import()`. */
-function load(path: string, source: Buffer, cachedData?: Buffer): Loaded {
+function load(path: string, source: Buffer, cachedData?: Buffer, requireModule: Require = createRequire(path)): Loaded {
   const script = new Script(`(function (require, module, exports, __filename, __dirname) {\n${source}\n})`, {
     filename: path,
     lineOffset: -1,
@@ -68,6 +73,6 @@ function load(path: string, source: Buffer, cachedData?: Buffer): Loaded {
   });
   const module: { exports: unknown } = { exports: {} };
   const run = script.runInThisContext() as ModuleFunction;
-  run(createRequire(path), module, module.exports, path, dirname(path));
+  run(requireModule, module, module.exports, path, dirname(path));
   return { script, exports: module.exports };
 }

@@ -1,51 +1,131 @@
-// Runs the single-file executable without Node.js on the PATH and without node_modules.
-import { execFileSync, spawn } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+// Runs the single-file executable without Node.js on the PATH and without node_modules. The release workflow runs this
+// file on each system, and names the executable that it has built in BLUMFELD_TESTED_EXECUTABLE.
+import { execFile, spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
-import { afterAll, expect, test } from "vitest";
+import { promisify } from "node:util";
+import { buildSync } from "esbuild";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { consolePageFiles } from "../package/console-page.ts";
+import { licensesFile, programFile } from "./targets.ts";
 
+const slowly = { timeout: 600_000 };
+const patiently = { timeout: 120_000, interval: 200 };
+const execute = promisify(execFile);
+const here = fileURLToPath(new URL(".", import.meta.url));
 const folder = mkdtempSync(join(tmpdir(), "blumfeld-single-"));
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const given = process.env.BLUMFELD_TESTED_EXECUTABLE;
+const blum = resolve(given ?? join(folder, programFile("blum", process)));
 
-test("it starts, serves and reads every codec", { timeout: 600_000 }, async () => {
-  const program = fileURLToPath(new URL("./main.ts", import.meta.url));
-  const blum = join(folder, "blum");
-  execFileSync(process.execPath, ["--import", "tsx", program, blum], { stdio: "pipe" });
-  const options = { cwd: folder, env: { PATH: "/nowhere", HOME: folder, TMPDIR: folder }, encoding: "utf8" } as const;
-  expect(execFileSync(blum, ["--version"], options)).toMatch(/^\d+\.\d+\.\d+\n$/);
-  const licenses = readFileSync(`${blum}.LICENSES.txt`, "utf8");
-  for (const name of ["Node.js", "commander", "fastify", "pino", "preact", "snappy", "@bufbuild/protobuf"])
+beforeAll(async () => {
+  if (given === undefined) await execute(process.execPath, ["--import", "tsx", join(here, "main.ts"), blum]);
+}, slowly.timeout);
+
+afterAll(() => rmSync(folder, { recursive: true, force: true, maxRetries: 20 }));
+
+/** Runs `blum start` in a new folder, which is also its home and its folder for temporary files. */
+async function start(...args: string[]) {
+  const cwd = mkdtempSync(join(folder, "home-"));
+  const env = { PATH: "/nowhere", HOME: cwd, TMPDIR: cwd, TEMP: cwd, LOCALAPPDATA: folder };
+  const child = spawn(blum, ["start", "--listen", "127.0.0.1:0", "--json", ...args], { cwd, env });
+  const closed = once(child, "close");
+  const end = async (signal: NodeJS.Signals): Promise<number | null> => {
+    child.kill(signal);
+    return (await closed)[0];
+  };
+  onTestFinished(async () => void (await end("SIGTERM")), slowly.timeout);
+  const lines: Record<string, string>[] = [];
+  let log = "";
+  child.stderr.on("data", (text) => {
+    log += text;
+  });
+  createInterface({ input: child.stdout }).on("line", (line) => lines.push(JSON.parse(line)));
+  const printed = async (field: string, service?: string): Promise<string> => {
+    const find = () => lines.find((line) => line.service === service && field in line)?.[field];
+    await expect.poll(() => find() !== undefined || child.exitCode !== null || log, patiently).toBe(true);
+    return find() ?? expect.fail(`blum start has ended:\n${log}`);
+  };
+  const bootstrap = await printed("bootstrap");
+  const run = async (words: readonly string[], input = ""): Promise<string> => {
+    const running = execute(blum, [...words, "--bootstrap", bootstrap], { cwd, env });
+    running.child.stdin!.end(input);
+    return (await running).stdout;
+  };
+  return { end, home: cwd, log: () => log, run, urlOf: (service: string) => printed("url", service) };
+}
+
+test("it has a version, and the licences of what is in it", slowly, async () => {
+  expect(await execute(blum, ["--version"])).toEqual({
+    stdout: expect.stringMatching(/^\d+\.\d+\.\d+\n$/),
+    stderr: "",
+  });
+  const licenses = readFileSync(licensesFile(blum), "utf8");
+  for (const name of ["Node.js", "commander", "fastify", "koffi", "pino", "preact", "snappy", "@bufbuild/protobuf"])
     expect(licenses).toMatch(new RegExp(`^${name} \\d+\\.\\d+\\.\\d+ \\(`, "m"));
-  expect(licenses).toContain(readFileSync(new URL("../../LICENSE", import.meta.url), "utf8"));
+  expect(licenses).toContain(readFileSync(join(here, "../../LICENSE"), "utf8"));
+});
 
-  const broker = spawn(
-    blum,
-    ["start", "--memory", "--listen", "127.0.0.1:0", "--json", "--set", "confluent.schema.registry.url=127.0.0.1:1"],
-    options,
-  );
-  try {
-    let bootstrap = "";
-    for await (const line of createInterface({ input: broker.stdout })) {
-      bootstrap = JSON.parse(line).bootstrap;
-      break;
-    }
-    const run = (args: readonly string[], input = ""): string =>
-      execFileSync(blum, [...args, "--bootstrap", bootstrap], { ...options, input });
-    for (const codec of ["none", "gzip", "snappy", "lz4", "zstd"]) {
-      run(["topic", "create", codec]);
-      run(["produce", codec, "--compression", codec], `${codec} ${"a".repeat(1000)}\n`);
-      expect(run(["consume", codec, "--from", "beginning", "--count", "1"])).toBe(`${codec} ${"a".repeat(1000)}\n`);
-    }
-    // Records are checked by their schemas in a thread, whose program must be inside the executable too. This test needs no schema registry: if a record has no
-    // schema id, the thread refuses it without asking the registry.
-    run(["topic", "create", "checked", "--set", "blumfeld.schema.validation=value"]);
-    expect(() => run(["produce", "checked", "--compression", "zstd"], "text\n")).toThrow(/no schema id/);
-  } finally {
-    const ended = new Promise((resolve) => broker.once("exit", resolve));
-    broker.kill("SIGTERM");
-    expect(await ended).toBe(0);
+test("it serves and reads every codec, and leaves no file behind when it is killed", slowly, async () => {
+  const { end, home, log, run } = await start("--memory", "--set", "confluent.schema.registry.url=127.0.0.1:1");
+  for (const codec of ["none", "gzip", "snappy", "lz4", "zstd"]) {
+    const line = `${codec} ${"a".repeat(1000)}\n`;
+    await run(["topic", "create", codec]);
+    await run(["produce", codec, "--compression", codec], line);
+    expect(await run(["consume", codec, "--from", "beginning", "--count", "1"])).toBe(line);
   }
+  // Records are checked by their schemas in a thread, whose program must be inside the executable too. This test needs no schema registry: if a record has no
+  // schema id, the thread refuses it without asking the registry.
+  await run(["topic", "create", "checked", "--set", "blumfeld.schema.validation=value"]);
+  await expect(run(["produce", "checked", "--compression", "zstd"], "text\n")).rejects.toThrow(/no schema id/);
+  await end("SIGKILL");
+  // The broker warns if this addon does not load.
+  expect(log()).not.toContain("@node-rs/crc32");
+  expect(readdirSync(home)).toEqual([]);
+});
+
+test("it runs three brokers", slowly, async () => {
+  const { end, run } = await start("--brokers", "3", "--no-console");
+  await run(["topic", "create", "orders", "--replication-factor", "3"]);
+  await run(["produce", "orders"], "paid\n");
+  expect(await run(["consume", "orders", "--from", "beginning", "--count", "1"])).toBe("paid\n");
+  // Windows has no SIGTERM, and ends the process at once.
+  expect(await end("SIGTERM")).toBe(process.platform === "win32" ? null : 0);
+});
+
+test("it runs every service and the console, and loads a user's plug-in", slowly, async () => {
+  const plugin = join(folder, "plugin.mjs");
+  writeFileSync(plugin, "export const plugins = [function Unchanged(record) { return record; }];");
+  const { urlOf } = await start("--with", "all", "--set", `connect.plugin.path=${plugin}`);
+  for (const service of ["registry", "catalog", "connect", "rest", "mqtt", "sql", "ksql"]) {
+    const health = new URL("/health", (await urlOf(service)).replace("mqtt:", "http:"));
+    await expect.poll(async () => (await fetch(health)).status, { ...patiently, message: service }).toBe(200);
+  }
+  const plugins = await fetch(`${await urlOf("connect")}/connector-plugins?connectorsOnly=false`);
+  expect(await plugins.text()).toContain("Unchanged");
+  expect(await consolePageFiles(await urlOf("console"))).toEqual(["text/html", "text/css", "text/javascript"]);
+});
+
+test("it runs a user's SQL function in threads", slowly, async () => {
+  const { home, run } = await start("--memory", "--no-console");
+  const contents = `import { isMainThread } from "node:worker_threads";
+    import { scalarFunction, sql } from "@blumfeld/sql/functions/user/index.ts";
+    const call = () => (isMainThread ? "main" : "worker");
+    export const place = scalarFunction({ takes: [sql.int], returns: sql.string, call });`;
+  const outfile = join(home, "functions.cjs");
+  buildSync({ stdin: { contents, resolveDir: here }, bundle: true, platform: "node", outfile, logLevel: "error" });
+  await run(["topic", "create", "places"]);
+  await run([
+    "sql",
+    `SET 'parallelism.default' = '2';
+     CREATE FUNCTION place AS './functions.cjs#place' LANGUAGE JAVASCRIPT;
+     CREATE TEMPORARY TABLE numbers (n INT) WITH ('connector' = 'datagen', 'number-of-rows' = '100');
+     CREATE TEMPORARY TABLE seen (n INT, name STRING, PRIMARY KEY (n) NOT ENFORCED) WITH ('connector' = 'upsert-kafka',
+       'topic' = 'places', 'key.format' = 'json', 'value.format' = 'json');
+     INSERT INTO seen SELECT n, place(CAST(COUNT(*) AS INT)) FROM numbers GROUP BY n`,
+  ]);
+  expect(await run(["consume", "places", "--from", "beginning", "--count", "90"])).toContain("worker");
 });

@@ -1,89 +1,51 @@
-// npm run executable [-- FILE]: builds the blum command with Node.js and all dependencies as one executable for this platform. Default dist/blum. Uses
-// Node.js's single executable applications (nodejs.org, "Single executable applications"): one CommonJS file and its assets, injected into a copy of Node.js.
-// Writes the licences of everything in it to FILE.LICENSES.txt, which must be distributed with it.
-import { execFileSync } from "node:child_process";
-import {
-  chmodSync,
-  copyFileSync,
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  realpathSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from "node:fs";
-import { readFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { dirname, join, resolve } from "node:path";
+// npm run executable: builds the blum command with Node.js and all dependencies as one file.
+import { statSync } from "node:fs";
+import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { build, type Metafile } from "esbuild";
-import { inject } from "postject";
-import { threadEntries } from "../build/bundle-options.mjs";
-import { buildConsole } from "../build/console.mjs";
-import { section, thirdPartyLicenses } from "../build/third-party.mjs";
-import { nativesInside } from "./natives.ts";
+import { parseArgs } from "node:util";
+import { buildExecutables, type Executable, pinnedRuntime, runningRuntime } from "./build.ts";
+import { releaseNodeVersion } from "./node-builds.ts";
+import { executableFile, parseTargets, programFile, targets } from "./targets.ts";
 
-const root = join(dirname(fileURLToPath(import.meta.url)), "..", "..");
-/** Node.js searches its binary for this text to see whether an application was injected. */
-const sentinelFuse = "NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2";
+const usage = `npm run executable [-- FILE]                  for this machine, with the running Node.js. Default: dist/blum
+npm run executable -- --target TARGET [FILE]  with Node.js ${releaseNodeVersion}. Default: dist/executables/blum-TARGET
 
-const target = resolve(process.argv[2] ?? join(root, "dist", process.platform === "win32" ? "blum.exe" : "blum"));
-const work = mkdtempSync(join(tmpdir(), "blumfeld-executable-"));
+--target can be repeated: ${targets.join(", ")}, or all.
+Distribute FILE.LICENSES.txt with the executable.
+`;
+
+// By default, esbuild spends a quarter of its time on collecting garbage.
+process.env.GOGC ??= "800";
+process.env.GOMEMLIMIT ??= "1500MiB";
+
+const root = fileURLToPath(new URL("../..", import.meta.url));
+
+function executablesFor(files: readonly string[], targetNames: readonly string[]): Executable[] {
+  const wanted = parseTargets(targetNames);
+  const [file, ...more] = files.map((name) => resolve(name));
+  if (more.length > 0 || (file !== undefined && wanted.length > 1))
+    throw new Error(`name at most one file, and only for one target\n${usage}`);
+  if (wanted.length === 0)
+    return [{ file: file ?? join(root, "dist", programFile("blum", process)), runtime: runningRuntime() }];
+  return wanted.map((target) => ({
+    file: file ?? join(root, "dist", "executables", executableFile(target)),
+    runtime: pinnedRuntime(target),
+  }));
+}
+
+async function build(executables: readonly Executable[]): Promise<string> {
+  await buildExecutables(root, executables);
+  const megabytes = (file: string): string => (statSync(file).size / 1e6).toFixed(0);
+  return executables.map(({ file, runtime }) => `${file} (${megabytes(file)} MB, Node ${runtime.version})\n`).join("");
+}
+
 try {
-  const assets = new Map<string, string>();
-  const entryPoints = { blum: "tools/executable/entry.ts", ...threadEntries };
-  const { metafile } = await build({
-    absWorkingDir: root,
-    entryPoints,
-    outdir: work,
-    outExtension: { ".js": ".cjs" },
-    bundle: true,
-    format: "cjs",
-    platform: "node",
-    target: "node20",
-    minify: true,
-    logLevel: "error",
-    metafile: true,
-    define: { "import.meta.url": "__moduleUrl" },
-    banner: { js: 'const __moduleUrl = require("node:url").pathToFileURL(__filename).href;' },
-    plugins: [nativesInside(root, assets)],
+  const { positionals, values } = parseArgs({
+    allowPositionals: true,
+    options: { target: { type: "string", multiple: true }, help: { type: "boolean" } },
   });
-  for (const name of Object.keys(threadEntries)) assets.set(`${name}.cjs`, join(work, `${name}.cjs`));
-  const page = await buildConsole(root, join(work, "console"));
-  for (const name of page.names) assets.set(`console/${name}`, join(work, "console", name));
-  const licenses = licensesText([metafile, page.metafile]);
-  const main = join(work, "blum.cjs");
-  const configuration = join(work, "configuration.json");
-  const blob = join(work, "blum.blob");
-  const options = { main, output: blob, disableExperimentalSEAWarning: true, assets: Object.fromEntries(assets) };
-  writeFileSync(configuration, JSON.stringify(options));
-  execFileSync(process.execPath, ["--experimental-sea-config", configuration], { stdio: "pipe" });
-  mkdirSync(dirname(target), { recursive: true });
-  copyFileSync(process.execPath, target);
-  chmodSync(target, 0o755);
-  const machO = process.platform === "darwin" ? { machoSegmentName: "NODE_SEA" } : {};
-  await inject(target, "NODE_SEA_BLOB", await readFile(blob), { sentinelFuse, ...machO });
-  writeFileSync(`${target.replace(/\.exe$/, "")}.LICENSES.txt`, licenses);
-  process.stdout.write(`${target} (${(statSync(target).size / 1e6).toFixed(0)} MB, Node ${process.versions.node})\n`);
-} finally {
-  rmSync(work, { recursive: true, force: true });
-}
-
-function licensesText(metafiles: readonly Metafile[]): string {
-  const own = ["NOTICE", "LICENSE"].map((name) => readFileSync(join(root, name), "utf8"));
-  const node = section(`Node.js ${process.versions.node} (MIT, and the licences of its parts)`, nodeLicense());
-  return [...own, thirdPartyLicenses(root, metafiles) + node].join("\n");
-}
-
-/** The licence file of the running Node.js, whose copy the executable is. */
-function nodeLicense(): string {
-  const folder = dirname(realpathSync(process.execPath));
-  const places = ["LICENSE", "../LICENSE", "../share/doc/nodejs/copyright"].map((path) => join(folder, path));
-  const found = places.find((path) => existsSync(path));
-  if (found !== undefined) return readFileSync(found, "utf8");
-  const address = `https://github.com/nodejs/node/blob/${process.version}/LICENSE`;
-  process.stderr.write(`This Node.js has no licence file. Before you distribute the executable, add ${address}\n`);
-  return `The licence of Node.js and of its parts is at ${address}`;
+  process.stdout.write(values.help ? usage : await build(executablesFor(positionals, values.target ?? [])));
+} catch (error) {
+  process.stderr.write(`executable: ${(error as Error).message}\n`);
+  process.exitCode = 1;
 }

@@ -23,7 +23,7 @@ function downloadWithNpm(specifier: string, folder: string): void {
   });
 }
 
-const userCache = (): string => join(process.env.XDG_CACHE_HOME || join(homedir(), ".cache"), "blumfeld-build");
+export const userCache = (): string => join(process.env.XDG_CACHE_HOME || join(homedir(), ".cache"), "blumfeld-build");
 
 /** Returns the folder with the package's files. Throws if its tarball has another hash. None of its scripts runs. */
 export function fetchPackage(wanted: PinnedPackage, cache = userCache(), download = downloadWithNpm): string {

@@ -48,3 +48,8 @@ export const executableFile = (target: Target): string => programFile(`blum-${ta
 
 /** The file with the licences of everything in an executable, which must be distributed with it. */
 export const licensesFile = (executable: string): string => `${executable.replace(/\.exe$/, "")}.LICENSES.txt`;
+
+/** Reads the values of the option --target. */
+export const parseTargets = (names: readonly string[]): Target[] => [
+  ...new Set(names.flatMap((name) => (name === "all" ? targets : parseTarget(name)))),
+];

@@ -129,7 +129,7 @@ async function bundleCommonJs(
 }
 
 /** Lets the codecs fall back on TypeScript where a user's bundle has left their native packages behind. */
-const portableCodecs: Plugin = {
+export const portableCodecs: Plugin = {
   name: "portable-codecs",
   setup(build) {
     build.onResolve({ filter: /^\.\/native\.ts$/ }, ({ resolveDir }) =>

@@ -1,0 +1,70 @@
+# Builds and tests each executable on its own system, with the official Node.js, and then makes the files of a release
+# from them. They become an artifact of the run; nothing is published.
+name: Release
+on:
+  push:
+    tags: ["v*"]
+  workflow_dispatch:
+permissions:
+  contents: read
+env:
+  NODE_VERSION: 22.23.2
+defaults:
+  run:
+    shell: bash
+jobs:
+  executable:
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { target: linux-x64, runner: ubuntu-24.04 }
+          - { target: linux-arm64, runner: ubuntu-24.04-arm }
+          - { target: macos-x64, runner: macos-15-intel }
+          - { target: macos-arm64, runner: macos-15 }
+          - { target: windows-x64, runner: windows-2025, extension: .exe }
+          - { target: windows-arm64, runner: windows-11-arm, extension: .exe }
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 30
+    env:
+      BLUMFELD_TESTED_EXECUTABLE: dist/executables/blum-${{ matrix.target }}${{ matrix.extension }}
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: ${{ env.NODE_VERSION }}
+      - run: npm ci
+      - run: npm run executable -- "$BLUMFELD_TESTED_EXECUTABLE"
+      - if: runner.os == 'macOS'
+        run: codesign --verify --strict --verbose "$BLUMFELD_TESTED_EXECUTABLE"
+      - run: npx vitest run tools/executable/executable.system.test.ts
+      - uses: actions/upload-artifact@v4
+        with:
+          name: executable-${{ matrix.target }}
+          path: dist/executables
+          if-no-files-found: error
+  release:
+    needs: executable
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: ${{ env.NODE_VERSION }}
+      - uses: actions/setup-java@v4
+        with:
+          distribution: temurin
+          java-version: 17
+      - run: npm ci
+      - uses: actions/download-artifact@v4
+        with:
+          pattern: executable-*
+          merge-multiple: true
+          path: dist/executables
+      - run: npm run release -- --executables dist/executables
+      - uses: actions/upload-artifact@v4
+        with:
+          name: release
+          path: dist/release
+          if-no-files-found: error
