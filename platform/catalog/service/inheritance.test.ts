@@ -165,7 +165,7 @@ test("a registered table is recovered like any other", async () => {
 
 test.each(["moved", "copied", "partly moved"])("a table in a warehouse that was %s", async (how) => {
   const { copy, ownFiles, rowsAt } = await original();
-  copy.topic = { id: "a" };
+  copy.topic = { id: "a", ancestors: [] };
   for (const [file, bytes] of [...copy.files]) {
     if (how === "partly moved" && file.endsWith(".parquet")) continue;
     copy.files.set(file.replace("/lake/", "/new/"), bytes);
