@@ -1,6 +1,6 @@
 // The blum command. Finds the command that is called, loads only its module, and turns any error into a sentence and an exit code.
 
-import { honourNohup } from "@blumfeld/host/stop-signals";
+import { prepareForHangup } from "@blumfeld/host/stop-signals";
 import type { CommandRow } from "@blumfeld/terminal/command-row";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode, processIo } from "@blumfeld/terminal/io";
@@ -85,7 +85,7 @@ function handleClosedOutput(): void {
 
 export async function main(): Promise<void> {
   handleClosedOutput();
-  honourNohup();
+  prepareForHangup();
   const args = process.argv.slice(2);
   const compiled = args[0] === "sql" ? (await import("./load-sql.ts")).loadCompiledSql() : undefined;
   process.exitCode = await (compiled?.runSql ?? runBlum)(args, processIo);

@@ -1,5 +1,6 @@
 // Receives the requests to stop this process, in whatever form its system delivers them.
-import { fstatSync, readSync, statSync } from "node:fs";
+import { closeSync, fstatSync, readSync, statSync } from "node:fs";
+import { isatty } from "node:tty";
 import { processRulesOf } from "../system/process-rules.ts";
 
 /** Where processes cannot send signals, a parent writes this line to its child's standard input instead of SIGTERM. */
@@ -27,9 +28,14 @@ export function raiseStopSignal(): void {
   if (!process.emit("SIGTERM", "SIGTERM")) process.kill(process.pid, "SIGTERM");
 }
 
-/** Keeps a process that `nohup` has started running when its terminal is closed. */
-export function honourNohup(): void {
+/** Lets this process outlive its terminal: for good under `nohup`, and otherwise until it has stopped. */
+export function prepareForHangup(): void {
   if (isIgnored("SIGHUP")) process.on("SIGHUP", () => {});
+  // At its exit, Node.js 20 restores the modes of the terminals that it has open, and aborts if one has hung up.
+  const terminals = [0, 1, 2].filter(isatty);
+  process.once("exit", () => {
+    for (const descriptor of terminals) if (!isatty(descriptor)) closeSync(descriptor);
+  });
 }
 
 /**
