@@ -45,6 +45,7 @@ export class HealingJournal {
   private readonly file: ReplacedFile;
   private isFailing = false;
   private isClosed = false;
+  private isSaveDeferred = false;
 
   constructor(parts: JournalParts) {
     this.parts = parts;
@@ -79,15 +80,24 @@ export class HealingJournal {
     void this.save();
   }
 
+  saveAtClose(): void {
+    this.isSaveDeferred = true;
+  }
+
   async save(): Promise<void> {
-    const { cursor, ended, forced, lastPassMs, path } = this;
+    const { path } = this;
     if (path === null) return;
     try {
-      await this.file.replaceAsync(path, encodeSealed({ cursor, lastPassMs, ended, forced }), () => !this.isClosed);
+      await this.file.replaceAsync(path, this.encode(), () => !this.isClosed);
       this.isFailing = false;
     } catch (error) {
       this.onFailure(error);
     }
+  }
+
+  private encode(): Uint8Array {
+    const { cursor, ended, forced, lastPassMs } = this;
+    return encodeSealed({ cursor, lastPassMs, ended, forced });
   }
 
   private onFailure(error: unknown): void {
@@ -99,5 +109,13 @@ export class HealingJournal {
 
   close(): void {
     this.isClosed = true;
+    const { path } = this;
+    if (!this.isSaveDeferred || path === null) return;
+    this.isSaveDeferred = false;
+    try {
+      this.parts.disk.writeFileAtomic(path, this.encode());
+    } catch (error) {
+      this.onFailure(error);
+    }
   }
 }

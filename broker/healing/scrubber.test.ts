@@ -72,6 +72,17 @@ test("a pass keeps its rate, continues after a restart, and is repeated after th
   expect(start(0).journal.lastPassMs).toBeGreaterThan(0);
 });
 
+test("a pass over unchanged logs is stored only at the stop", async () => {
+  const { start } = await setUp();
+  const { journal, segmentsAfter } = start();
+  await segmentsAfter(dayMs);
+  const firstMs = journal.lastPassMs;
+  expect(await segmentsAfter(dayMs)).toBe(12);
+  expect(start(0).journal).toMatchObject({ cursor: null, lastPassMs: firstMs });
+  journal.close();
+  expect(start(0).journal.lastPassMs).toBeGreaterThan(firstMs);
+});
+
 test("with the rate 0, only what is asked for is checked", async () => {
   const { segmentBytes, start, time } = await setUp();
   const { journal, scrubber, segmentsAfter } = start(0);

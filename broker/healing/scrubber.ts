@@ -1,6 +1,6 @@
 // Reads every segment of every replica, so that damage is found while sound copies exist. The background pass is paced,
 // and continues after a restart. A check that an operator asks for runs beside it, as fast as the disk allows.
-import { type Clock, housekeepingMs, type Logger, sleep, type Timers } from "@blumfeld/core/base";
+import { type Clock, housekeepingMs, type Logger, sleep, sum, type Timers } from "@blumfeld/core/base";
 import { checkSegment } from "@blumfeld/core/log";
 import { offsetOf } from "@blumfeld/core/model";
 import type { BrokerSettings } from "@blumfeld/core/model/settings";
@@ -37,6 +37,8 @@ export class Scrubber {
   private readonly parts: ScrubberParts;
   private readonly requested = new Set<Partition>();
   private isAllRequested = false;
+  /** The sum of the logs' end offsets when the last pass began. */
+  private lastEndSum = 0;
   private readonly unread = new WeakMap<Partition, ReportedRange>();
 
   constructor(parts: ScrubberParts) {
@@ -74,19 +76,24 @@ export class Scrubber {
     const start = journal.cursor ?? { name: "", offset: 0 };
     const written = [...partitions.all()].filter(({ log }) => log !== null && log.writtenEndOffset > 0);
     const byName = new Map(written.map((partition) => [partition.name, partition]));
+    const endSum = sum(written, ({ log }) => log!.writtenEndOffset);
+    // An idle broker still reads everything, but writes nothing. After a crash, the next pass only starts over.
+    const isIdle = endSum === this.lastEndSum;
+    const save = () => (isIdle ? journal.saveAtClose() : journal.save());
+    this.lastEndSum = endSum;
     let savedMs = clock.monotonicMs();
     for (const name of [...byName.keys()].filter((one) => one >= start.name).sort())
       for await (const offset of this.segmentsOf(byName.get(name)!, name === start.name ? start.offset : 0, pace)) {
         journal.cursor = { name, offset };
         if (clock.monotonicMs() - savedMs >= housekeepingMs(timers, checkpointEveryMs)) {
-          await journal.save();
+          await save();
           savedMs = clock.monotonicMs();
         }
         await pace(segmentCostBytes, 0);
       }
     journal.cursor = null;
     journal.lastPassMs = clock.wallMs();
-    if (written.length > 0) await journal.save();
+    if (written.length > 0) await save();
   }
 
   /** Adds these topics (null: all) to the requested check, or begins one. */

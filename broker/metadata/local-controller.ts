@@ -57,6 +57,7 @@ export function startLocalController(options: MetadataNodeOptions, parts: LocalC
     supportedFeatures: features,
     wallMs: () => clock.wallMs(),
     idleIntervalMs: settings.get("metadata.max.idle.interval.ms"),
+    writesIdleAlone: settings.given.isGiven("metadata.max.idle.interval.ms"),
     replicaReports: reportedLogs,
     brokerHealth: reportedHealth,
     isCaseIgnored: [storage.metadataDirectory.path, ...settings.shape.logDirectories].some((path) =>

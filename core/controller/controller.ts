@@ -129,6 +129,8 @@ export interface ControllerOptions {
   readonly logger: Logger;
   /** metadata.max.idle.interval.ms: how often an idle leader writes a record to show that it is alive; 0 means never. */
   readonly idleIntervalMs: number;
+  /** Whether it also writes that record in a cluster of one node, where nobody reads it. */
+  readonly writesIdleAlone?: boolean;
   /** Returns the first records of a new cluster. Called by the cluster's first active controller. */
   readonly firstRecords: () => readonly MetadataRecordInit[];
   readonly replicaReports?: ReplicaReports;
@@ -321,9 +323,16 @@ export class Controller implements QuorumListener {
     this.idleTimer = timers.after(idleIntervalMs, () => this.onIdleTick());
   }
 
+  /** Other nodes measure their lag by the record, and a snapshot begins only at a commit. */
+  private needsIdleRecord(): boolean {
+    const { nodeId, quorum, writesIdleAlone } = this.options;
+    if (writesIdleAlone === true || quorum.voters.length > 1 || quorum.isSnapshotDue) return true;
+    return [...this.image.cluster.brokers.keys()].some((id) => id !== nodeId);
+  }
+
   private onIdleTick(): void {
     if (!this.isActive) return;
-    if (!this.appendedSinceTick) this.appendUnasked([noOpRecord]);
+    if (!this.appendedSinceTick && this.needsIdleRecord()) this.appendUnasked([noOpRecord]);
     this.appendedSinceTick = false;
     this.scheduleIdleTick();
   }

@@ -127,7 +127,7 @@ export class QuorumReplica implements MetadataQuorum, ReplicatedLog {
     const { limits, timers } = this.core.options;
     this.cleaning = timers.after(limits.cleaningIntervalMs, () => {
       this.core.keeper.clean();
-      if (this.core.highWatermark > 0) this.core.memory.store();
+      if (this.core.highWatermark > 0 && !this.core.memory.isCurrent) this.core.memory.store();
       this.scheduleCleaning();
     });
   }
@@ -166,6 +166,10 @@ export class QuorumReplica implements MetadataQuorum, ReplicatedLog {
 
   get voters(): readonly Voter[] {
     return this.core.voters;
+  }
+
+  get isSnapshotDue(): boolean {
+    return this.core.keeper.isDue;
   }
 
   get nextOffset(): number {

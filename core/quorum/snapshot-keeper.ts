@@ -119,12 +119,16 @@ export class SnapshotKeeper {
 
   onCommit(batches: readonly CommittedBatch[]): void {
     for (const batch of batches) this.bytesSinceSnapshot += batch.sizeBytes;
+    const last = batches.at(-1);
+    if (this.isDue && last !== undefined) this.begin(last);
+  }
+
+  get isDue(): boolean {
     const { clock, limits } = this.ports;
     const isLarge = this.bytesSinceSnapshot >= limits.snapshotBytesMax;
     const isLate =
       limits.snapshotIntervalMs > 0 && clock.monotonicMs() - this.lastSnapshotMs >= limits.snapshotIntervalMs;
-    const last = batches.at(-1);
-    if ((isLarge || isLate || this.ports.needsSnapshot?.() === true) && last !== undefined) this.begin(last);
+    return isLarge || (isLate && this.bytesSinceSnapshot > 0) || this.ports.needsSnapshot?.() === true;
   }
 
   /** Writes a snapshot of the metadata as it is now, which `id` must name. Resolves with false if that is not possible now. */

@@ -96,6 +96,8 @@ export interface MetadataQuorum {
   /** Every record below this offset is committed. */
   readonly highWatermark: number;
   readonly voters: readonly Voter[];
+  /** Whether the next commit begins a snapshot. */
+  readonly isSnapshotDue: boolean;
   /**
    * Queues the records for the next write to the metadata log, all of them or none. Calls in the same turn of Node's event loop share one write and one sync.
    * Only the leader may append.

@@ -14,6 +14,7 @@ export class CommitMemory {
   private readonly core: QuorumCore;
   private readonly file: ReplacedFile;
   private storedEnd: number;
+  private written: Buffer | null = null;
   private isDue = false;
   private isFailing = false;
   private writing: Promise<void> | null = null;
@@ -29,6 +30,11 @@ export class CommitMemory {
     const { epoch, isIncomplete, lineage, peerIds, syncer } = this.core;
     this.storedEnd = Math.max(this.storedEnd, Math.min(lineage.committedEnd, syncer.syncedOffset));
     return { lineage: lineage.committed, storedEnd: this.storedEnd, epoch, peerIds, isIncomplete };
+  }
+
+  /** Whether the last write has succeeded, and another would store the same. */
+  get isCurrent(): boolean {
+    return !this.isFailing && this.written?.equals(formatCommitMark(this.mark)) === true;
   }
 
   /** Writes the file soon. A controller first waits for the sync of its log, which is under way in any case. */
@@ -78,6 +84,7 @@ export class CommitMemory {
       await this.file.replaceAsync(path, bytes);
       await options.disk.syncDirectoryAsync(log.path);
       this.hasWritten = true;
+      this.written = bytes;
       this.isFailing = false;
     } catch (error) {
       if (!(error instanceof DiskError)) return this.core.fail(error);

@@ -18,6 +18,8 @@ export interface SessionKeyParts {
   readonly logger: Logger;
   /** Returns the session key that is in use now; null if there is none. */
   readonly present: () => SessionKey | null;
+  /** Whether there are connectors. Without any, the key authorizes nothing, and an idle worker should write nothing. */
+  readonly isInUse: () => boolean;
   /** Writes a new key to the config topic. */
   readonly write: (sessionKey: SessionKey) => Promise<void>;
 }
@@ -71,7 +73,8 @@ export class SessionKeyRenewal {
 
   async #renew(): Promise<void> {
     if (this.#leftMs() > 0) return;
-    const { clock, random, rules, write } = this.#parts;
+    const { clock, isInUse, present, random, rules, write } = this.#parts;
+    if (present() !== null && !isInUse()) return;
     await write({
       key: random.bytes(rules.sessionKeyBytes),
       algorithm: rules.sessionKeyAlgorithm,

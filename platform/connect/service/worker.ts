@@ -79,6 +79,7 @@ export class Worker {
       timers,
       random,
       logger,
+      isInUse: () => this.config.connectors.size > 0,
       present: () => this.config.sessionKey,
       write: (sessionKey) => this.change(() => [{ kind: "session-key", sessionKey }]),
     });
