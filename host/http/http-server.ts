@@ -11,6 +11,7 @@ import { type ByteChannel, type ByteChannelHandler, SocketChannel, WebSocketChan
 import { chooseProtocol, readFirstBytes } from "./first-bytes.ts";
 import { type HttpHandler, type HttpServerLimits, requestsPerConnectionMax } from "./http-limits.ts";
 import type { Http2Connection } from "./http2-connection.ts";
+import { type PortChannel, receivePort } from "./port-channel.ts";
 import { refusableUpgrade, withoutUpgrade } from "./upgraded.ts";
 
 export { type HttpHandler, type HttpServerLimits, restMsMax } from "./http-limits.ts";
@@ -161,8 +162,7 @@ export class HttpServer {
 
   /** Binds every address that the host name resolves to. Rejects with the system's error code (`EADDRINUSE` and so on). */
   async listen({ host, port, tls }: HttpPlace): Promise<BoundPlace> {
-    const acceptor =
-      tls === null ? null : new TlsAcceptor(tls, handshakeMsMax, this.hasHttp2 ? chooseProtocol : undefined);
+    const acceptor = this.acceptorFor(tls);
     const bound = await listenOn({ host, port }, () =>
       createNetServer(
         // Without keep-alive, the server would not notice that a client has vanished, and its streamed request would stay open for as long as a request may
@@ -173,6 +173,22 @@ export class HttpServer {
     );
     this.listeners.push(...bound.servers);
     return { host: bound.host, port: bound.port };
+  }
+
+  /** In place of `listen`: takes over the `HeldPort` of the parent process, with the connections that wait there. */
+  inherit(tls: HttpPlace["tls"], channel = process as PortChannel): Promise<void> {
+    const acceptor = this.acceptorFor(tls);
+    const onConnection = (socket: Socket): void => {
+      socket.allowHalfOpen = true;
+      socket.setNoDelay(true).setKeepAlive(true, silentPeerMsMax);
+      this.onConnection(socket, acceptor);
+    };
+    const onListener = (listener: NetServer): void => {
+      // An error means that one connection could not be accepted. Later ones may still be.
+      listener.on("connection", onConnection).on("error", () => {});
+      this.listeners.push(listener);
+    };
+    return receivePort(channel, onListener, onConnection);
   }
 
   /** Accepts no more connections, ends idle ones, and waits for running requests. Requests that are still running after `runningMsMax` are ended too. */
@@ -197,6 +213,10 @@ export class HttpServer {
     // This call stops the timer with which Node.js looks for slow clients. It also reports an error, because the server itself does not listen. That error
     // means nothing here.
     this.server.close(() => {});
+  }
+
+  private acceptorFor(tls: HttpPlace["tls"]): TlsAcceptor | null {
+    return tls === null ? null : new TlsAcceptor(tls, handshakeMsMax, this.hasHttp2 ? chooseProtocol : undefined);
   }
 
   private acceptUpgrades(): void {

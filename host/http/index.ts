@@ -7,11 +7,14 @@ import { isProbePath } from "./probes.ts";
 
 export type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from "node:http";
 export type { ByteChannel, ByteChannelHandler } from "./byte-channel.ts";
+export * from "./dormant.ts";
+export * from "./held-port.ts";
 export * from "./http-call.ts";
 export * from "./http-client.ts";
 export * from "./http-server.ts";
 export * from "./page-guard.ts";
 export * from "./probes.ts";
+export * from "./reachable-hosts.ts";
 export { takeUpgrade } from "./upgraded.ts";
 
 export interface HttpPage {

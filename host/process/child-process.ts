@@ -10,6 +10,8 @@ export interface ChildOptions {
   readonly args: readonly string[];
   /** Environment variables for the program, in addition to those of this process. */
   readonly environment?: Readonly<Record<string, string>>;
+  /** Whether the program, which must be Node.js, gets an IPC channel. Sockets can be sent through it. */
+  readonly hasChannel?: boolean;
   readonly onOutput: (line: string) => void;
   readonly onError: (line: string) => void;
   /** Called once, with the exit code or the signal that ended the program. Code -1: the program could not be started. */
@@ -26,7 +28,7 @@ export class Child {
     const { args, command, environment = {} } = options;
     this.process = spawn(command, args, {
       detached: true,
-      stdio: ["pipe", "pipe", "pipe"],
+      stdio: ["pipe", "pipe", "pipe", ...(options.hasChannel === true ? ["ipc" as const] : [])],
       env: environmentWith(process.env, environment, rules),
       windowsHide: true,
     });
@@ -44,6 +46,11 @@ export class Child {
       end(-1, null);
     });
     this.process.on("exit", (code, signal) => end(code ?? -1, signal));
+  }
+
+  /** Needs the option `hasChannel`. */
+  get channel(): Pick<ChildProcess, "off" | "on" | "send"> {
+    return this.process;
   }
 
   get pid(): number | undefined {

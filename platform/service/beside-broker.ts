@@ -10,6 +10,8 @@ export interface BesideBroker {
   readonly host: string;
   /** The ports to try in turn if `listeners` is not set. `usual` is the service's default port, and 0 any free port. */
   readonly ports: readonly (number | "usual")[];
+  /** Set if the command listens at this address for the service, which takes the port over when it is ready. */
+  readonly held?: { readonly host: string; readonly port: number } | undefined;
   /** Settings that apply unless the user sets them, such as the addresses of the other services. */
   readonly defaults: Readonly<Record<string, string>>;
   /**

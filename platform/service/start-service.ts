@@ -242,6 +242,7 @@ async function startInstance<D extends ServiceDefinitions>(
       below ??
       (await bind(server, listeners, {
         otherPorts,
+        held: beside?.held,
         setting: beside === undefined ? "listeners" : `${service.name}.listeners`,
       }));
     const groupId = service.groupSetting === undefined ? service.groupId : settings.formatValue(service.groupSetting);
@@ -293,6 +294,7 @@ async function startInstance<D extends ServiceDefinitions>(
       await routes.open(others);
       logger.info({ urls }, `${service.title} is ready`);
     }
+    if (beside?.held !== undefined) await server.inherit(listeners[0]!.tls);
     change.isStarting = false;
     if (change.role !== null) onRoleChange(change.role);
     const takenPort = otherPorts.length > 0 && !urls[0]!.endsWith(`:${place.port}`) ? place.port : undefined;

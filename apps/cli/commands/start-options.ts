@@ -27,6 +27,7 @@ export interface StartFlags {
   readonly demo?: boolean;
   readonly restore?: string;
   readonly servicesHost?: string;
+  readonly eagerServices?: boolean;
   readonly console?: boolean;
   /** The settings from `--set` that are for the web console, which starts later than the broker. */
   readonly forConsole?: readonly string[];

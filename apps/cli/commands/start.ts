@@ -78,6 +78,10 @@ export function createStartCommand(io: CliIo, services: readonly ServiceRow[] = 
       ),
     )
     .option("--with <services>", "start these services too, each in its own process: names separated by commas, or all")
+    .option(
+      "--eager-services",
+      "start the services of --with at once, also those that could wait for their first request",
+    )
     .option("--demo", "start services and a generated pipeline to look at; nothing is kept without --data")
     .option(
       "--services-host <host>",
@@ -128,9 +132,9 @@ async function servicesOf(
   flags: StartFlags,
   services: readonly ServiceRow[],
 ): Promise<ServiceProcesses | null> {
-  if (flags.with === undefined && flags.servicesHost !== undefined)
+  if (flags.with === undefined && (flags.servicesHost !== undefined || flags.eagerServices === true))
     throw new CliFailure(
-      "--services-host has no effect without --with",
+      `${flags.eagerServices === true ? "--eager-services" : "--services-host"} has no effect without --with`,
       "name the services, as in --with all",
       exitCode.usage,
     );

@@ -2,8 +2,9 @@
 
 import type { Admin } from "@blumfeld/client";
 import { errorMessage } from "@blumfeld/core/base";
-import { type Finding, warning } from "@blumfeld/core/base/findings";
+import { type Finding, ok, warning } from "@blumfeld/core/base/findings";
 import type { FreshnessState, Step } from "@blumfeld/core/freshness";
+import { isDormant } from "@blumfeld/host/http";
 import { systemClock } from "@blumfeld/host/process";
 import { freshnessFindings, type Output } from "@blumfeld/operations/freshness/freshness-findings";
 import { isSameStep, type StepName } from "@blumfeld/operations/freshness/freshness-words";
@@ -54,25 +55,37 @@ export async function checkWork(io: CliIo, flags: NoticeFlags, admin: Admin): Pr
   );
   // The checks of the cluster report a broker that cannot be asked.
   const expected = await expectedServices(admin).catch(() => new Set<string>());
+  const uncalled = uncalledServices.filter(({ name }) => isUsual && expected.has(name));
+  const dormant = await dormantAmong([
+    ...services.filter(({ origin }) => origin !== "found").map((one) => ({ title: titleOf(one), url: one.url })),
+    ...withoutWork.map(({ name, url }) => ({ title: calledServices[name].title, url })),
+    ...uncalled.flatMap(({ title, urls }) => urls.map((url) => ({ title, url }))),
+  ]);
+  if (dormant.size > 0)
+    findings.push(
+      ok("services", `without work, and dormant until the first request: ${[...dormant.values()].join(", ")}`),
+    );
   const probe = (name: ServiceName, { origin, url }: Pick<NoticeService, "origin" | "url">) => {
+    if (dormant.has(url)) return null;
     // The cluster may name a host that only its own machines reach, and then a timeout proves nothing.
     if (origin === "found" && !(URL.canParse(url) && bootstrap.startsWith(`${new URL(url).hostname}:`))) return null;
     const mustRun = expected.has(name) || (origin !== "default" && origin !== "found");
     return silenceOf(io, flags, { title: calledServices[name].title, url, mustRun });
   };
-  const uncalled = uncalledServices.filter(({ name }) => isUsual && expected.has(name));
   const silences = await Promise.all([
     ...services.map((service) => probe(serviceOfHolder[service.kind], service)),
     ...withoutWork.map((service) => probe(service.name, service)),
-    ...uncalled.map((service) => silenceAtAll(io, flags, service)),
+    ...uncalled
+      .filter(({ urls }) => !urls.some((url) => dormant.has(url)))
+      .map((service) => silenceAtAll(io, flags, service)),
   ]);
   findings.push(...silences.filter((finding) => finding !== null));
-  const responding = [...services, ...withoutWork].filter((_, at) => silences[at] === null);
+  const responding = [...services, ...withoutWork].filter(({ url }, at) => silences[at] === null && !dormant.has(url));
   findings.push(...(await certificatesOf(io, flags, responding)));
   const surveyed = await survey(
     io,
     flags,
-    services.filter((_, at) => silences[at] === null),
+    services.filter((service) => responding.includes(service)),
   );
   const silent: SilentService[] = [
     ...services.flatMap((service, at) =>
@@ -80,7 +93,7 @@ export async function checkWork(io: CliIo, flags: NoticeFlags, admin: Admin): Pr
     ),
     ...surveyed.failures.map(({ message, service }) => ({ title: titleOf(service), error: message })),
   ];
-  const heard = new Set([...surveyed.answered.map(titleOf), ...silent.map(({ title }) => title)]);
+  const heard = new Set([...dormant.values(), ...surveyed.answered.map(titleOf), ...silent.map(({ title }) => title)]);
   for (const name of Object.values(serviceOfHolder)) {
     const { title } = calledServices[name];
     if (!expected.has(name) || heard.has(title)) continue;
@@ -108,6 +121,12 @@ export async function checkWork(io: CliIo, flags: NoticeFlags, admin: Admin): Pr
   findings.push(...noticeFindings(surveyed), ...freshnessFindings(outputs, reportedAmong(surveyed.holders)));
   findings.push(...(await Promise.all(surveyed.holders.map((holder) => holder.checkKeptLog?.() ?? []))).flat());
   return { findings, outputs };
+}
+
+/** The titles of the dormant services, by their addresses. Any further question would start them. */
+async function dormantAmong(services: readonly { title: string; url: string }[]): Promise<Map<string, string>> {
+  const states = await Promise.all(services.map(({ url }) => isDormant(url)));
+  return new Map(services.filter((_, at) => states[at]).map(({ title, url }) => [url, title]));
 }
 
 /** One that the user has named comes before one that the cluster names, and that one before a default address. */

@@ -2,6 +2,7 @@
 
 import { errorMessage } from "@blumfeld/core/base";
 import type { Pipelines, Step } from "@blumfeld/core/freshness";
+import { isDormant } from "@blumfeld/host/http";
 import { systemClock } from "@blumfeld/host/process";
 import {
   pipelinesOf,
@@ -70,6 +71,7 @@ async function stepsBeside(
   other: ServiceAccess,
   isExpected: (other: ServiceAccess) => Promise<boolean>,
 ): Promise<Step[]> {
+  if (await isDormant(other.url)) return [];
   const theirs = await clusterIdOf(other, stepsMsMax);
   if (!theirs && other.origin === "default" && !(await isExpected(other))) return [];
   if (theirs && theirs !== (await clusterIdOf(own, stepsMsMax))) return [];

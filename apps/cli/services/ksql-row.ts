@@ -5,6 +5,11 @@ import { registryLoginIn, type ServiceRow } from "./service-row.ts";
 export const ksqlRow: ServiceRow = {
   name: "ksql",
   title: "ksqlDB",
+  onDemand: {
+    port: 8088,
+    environmentPrefix: "KSQL_",
+    work: { topics: ["_confluent-ksql-default__blumfeld_commands"], idleKey: /^"stream\/`KSQL_PROCESSING_LOG`/ },
+  },
   heapGrowthPercent: 60,
   variable: "BLUM_KSQL",
   listenerPrefix: "listeners.https.",

@@ -119,7 +119,7 @@ async function run(io: CliIo, row: ServiceRow, flags: ServiceFlags, readsVariabl
             environment: io.environment,
             host: flags.host,
             port: flags.port === undefined ? undefined : (lastPort ?? Number(flags.port)),
-            beside: place && lastPort !== null ? { ...place, ports: [lastPort] } : place,
+            beside: place && lastPort !== null ? { ...place, ports: [lastPort], held: undefined } : place,
             onRoleChange,
             logger,
             loggers: logger.loggers,

@@ -1,7 +1,8 @@
 // One service of `blum start` in its process. A service that dies or hangs is restarted on the same port, with
 // exponential backoff. Its log lines go to the broker's log.
 import { join } from "node:path";
-import { type Logger, within } from "@blumfeld/core/base";
+import { backoffMs, errorMessage, type Logger, sleep, version, within } from "@blumfeld/core/base";
+import type { HeldPort } from "@blumfeld/host/http";
 import { createProcessLogger } from "@blumfeld/host/logging";
 import {
   Child,
@@ -18,6 +19,8 @@ import { colors } from "@blumfeld/terminal/colors";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import type { CliIo } from "@blumfeld/terminal/io";
 import { supervisedVariable } from "../base/supervised.ts";
+import { dormantResponse } from "./dormant-pages.ts";
+import { holdPort } from "./dormant-port.ts";
 import { liveProbe, watchLiveness } from "./liveness.ts";
 import { portOf } from "./role-restarts.ts";
 import type { ServiceRow } from "./service-row.ts";
@@ -31,6 +34,8 @@ import { besideVariable, type Surroundings } from "./surroundings.ts";
 const lastWordsMax = 20;
 /** How long a service may take to stop if it has not been ready yet, and so has not told its `shutdown.graceful.ms`. */
 const gracefulMsDefault = 10_000;
+const retryMsMin = 1_000;
+const retryMsMax = 30_000;
 
 /** The line that a service prints before it ends because nobody needs it any more. */
 const notNeeded = '{"notNeeded":true}';
@@ -42,6 +47,7 @@ export interface ServiceFlags {
   readonly logLevel: "debug" | "info" | "warn" | "error" | "silent";
   readonly json?: boolean;
   readonly demo?: boolean;
+  readonly eagerServices?: boolean;
 }
 
 /** What a service's process says when it is ready. */
@@ -81,7 +87,13 @@ export class ServiceProcess {
   readonly #relayed: Logger;
   #restarter: Restarter | null = null;
   #child: Child | null = null;
-  #isStopping = false;
+  readonly #stop = new AbortController();
+  /** The port, if this process has bound it for the service. */
+  #held: HeldPort | null = null;
+  /** Null unless the service is dormant. */
+  #startLater: (() => Promise<void>) | null = null;
+  /** What clients are told after a late start has failed. */
+  #failure: string | null = null;
   /** Ends the probes of the present process. */
   #probing: AbortController | null = null;
   /** What the service has printed during its start, apart from its log. Null once the service is ready. */
@@ -97,7 +109,7 @@ export class ServiceProcess {
 
   /** Starts the service. `folder`: where services keep their files; null if they keep none. */
   async start(surroundings: Surroundings, folder: string | null): Promise<void> {
-    if (this.#isStopping) return;
+    if (this.#stop.signal.aborted) return;
     const { name, title } = this.row;
     this.#restarter = new Restarter({
       run: (events) => this.#run(surroundings, folder, events),
@@ -113,6 +125,59 @@ export class ServiceProcess {
     }
   }
 
+  /** Whether the service has its port, but no process yet. */
+  get isDormant(): boolean {
+    return this.#startLater !== null;
+  }
+
+  /** Like `start`, but leaves the service dormant until its first request or a call of `wake`, if its settings allow that. */
+  async startOnDemand(surroundings: Surroundings, folder: string | null): Promise<void> {
+    const { name, onDemand } = this.row;
+    const isSecure = surroundings.secureDirectory !== null;
+    const port =
+      onDemand &&
+      (await holdPort({
+        onDemand,
+        isSecure,
+        beside: this.#besideOf(surroundings, folder),
+        settings: this.#ownSettings(),
+        environment: this.#parts.io.environment,
+        respond: (first) => {
+          const state = { isSecure, isDormant: this.isDormant, failure: this.#failure, health: onDemand.health };
+          const response = dormantResponse(first, state);
+          if (response === null) this.wake();
+          return response;
+        },
+      }));
+    if (!port) return this.start(surroundings, folder);
+    if (this.#stop.signal.aborted) return port.held.close();
+    this.#held = port.held;
+    this.#startLater = () => this.start(surroundings, folder);
+    const more = { readyMs: 0, version, hasLogin: isSecure, gracefulMs: gracefulMsDefault, dormant: true };
+    this.#announce(JSON.stringify({ ready: true, service: name, ...port.facts, ...more }), folder);
+  }
+
+  /** Starts the service if it is dormant. */
+  wake(): void {
+    const start = this.#startLater;
+    this.#startLater = null;
+    if (start !== null) void this.#keepStarting(start);
+  }
+
+  /** The broker has clients by now, so a failure must not end the command. */
+  async #keepStarting(start: () => Promise<void>): Promise<void> {
+    for (let failureCount = 0; ; failureCount++) {
+      try {
+        return await start();
+      } catch (error) {
+        const delayMs = backoffMs(retryMsMin, retryMsMax, failureCount);
+        this.#failure = `${this.row.title} could not start; the log of blum start says why`;
+        this.#logger.error({}, `${errorMessage(error)}; it starts again in ${delayMs} ms`);
+        await sleep(systemTimers, delayMs, this.#stop.signal);
+      }
+    }
+  }
+
   /** Ends the process, so that it starts again with the present addresses of its neighbours. */
   restart(): void {
     this.#child?.terminate();
@@ -122,7 +187,8 @@ export class ServiceProcess {
    * Stops the service once `after` has resolved. Kills it if it has not ended `shutdown.graceful.ms` after this call.
    */
   async stop(after: Promise<unknown> = Promise.resolve()): Promise<void> {
-    this.#isStopping = true;
+    this.#stop.abort();
+    this.#held?.close();
     this.#probing?.abort();
     const gracefulMs = this.ready?.gracefulMs ?? gracefulMsDefault;
     const deadline = setTimeout(
@@ -140,20 +206,23 @@ export class ServiceProcess {
   }
 
   kill(): void {
-    this.#isStopping = true;
+    this.#stop.abort();
+    this.#held?.close();
     this.#restarter?.kill();
   }
 
   #run(surroundings: Surroundings, folder: string | null, events: RunEvents): Run {
     const { args, command } = ownCommand();
     const { secureDirectory } = surroundings;
-    const beside = this.#besideOf(surroundings, folder);
+    const held = this.#held?.isHeld ? this.#held : undefined;
+    const beside = { ...this.#besideOf(surroundings, folder), held: held && { host: held.host, port: held.port } };
     this.#lastWords = [];
     let isNotNeeded = false;
     let hasEnded = false;
     this.#child = new Child({
       command,
       args: [...args, this.row.name, "start", ...this.#argumentsFor(surroundings)],
+      hasChannel: held !== undefined,
       environment: {
         [supervisedVariable]: "1",
         [besideVariable]: JSON.stringify(beside),
@@ -167,8 +236,9 @@ export class ServiceProcess {
         }
         if (this.#lastWords === null || !line.includes('"ready":true')) return this.#logger.info({}, line);
         this.#lastWords = null;
-        this.#announce(line, folder);
-        if (!hasEnded && !this.#isStopping) this.#watch();
+        // A service that was dormant has had its line of output.
+        if (held === undefined) this.#announce(line, folder);
+        if (!hasEnded && !this.#stop.signal.aborted) this.#watch();
         events.ready();
       },
       onError: (line) => this.#relay(line),
@@ -179,6 +249,7 @@ export class ServiceProcess {
         else events.ended(this.#endText(code, signal));
       },
     });
+    held?.offerTo(this.#child.channel, (err) => this.#logger.warn({ err }, "the port could not be handed over"));
     return this.#child;
   }
 

@@ -1,10 +1,13 @@
 // `blum start --with NAMES`: runs each named service in a process of its own, so that no service can block the broker's event loop or crash the broker. A
-// service starts after those whose addresses it needs, and stops before them.
+// service starts after those whose addresses it needs, and stops before them. One without stored work stays dormant until its first request.
 
 import { join } from "node:path";
+import { Admin } from "@blumfeld/client";
 import { errorMessage } from "@blumfeld/core/base";
 import { createProcessLogger } from "@blumfeld/host/logging";
+import { systemTimers } from "@blumfeld/host/process";
 import { colors } from "@blumfeld/terminal/colors";
+import { clientOptionsOf } from "@blumfeld/terminal/connection/connection";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode } from "@blumfeld/terminal/io";
 import { plainText } from "@blumfeld/terminal/plain-text";
@@ -13,7 +16,12 @@ import { howToReach, whoCanReach } from "./how-to-reach.ts";
 import { type ServiceFlags, ServiceProcess } from "./service-process.ts";
 import type { ServiceRow } from "./service-row.ts";
 import { openServicesFolder } from "./services-folder.ts";
-import type { Surroundings } from "./surroundings.ts";
+import { StoredWork } from "./stored-work.ts";
+import { connectionTo, type Surroundings } from "./surroundings.ts";
+import { mustRun, watchForWork } from "./work-watch.ts";
+
+/** How long the cluster may take to respond to a question about stored work. */
+const pollMsMax = 5_000;
 
 export class ServiceProcesses {
   /** The settings from `--set` that are for the broker and not for a service. */
@@ -22,7 +30,9 @@ export class ServiceProcesses {
   readonly #flags: ServiceFlags;
   readonly #services: readonly ServiceProcess[];
   #started: Promise<unknown> = Promise.resolve();
-  #isStopping = false;
+  readonly #stop = new AbortController();
+  /** Looks for the work of dormant services. */
+  #admin: Admin | null = null;
   #demo: ShopDemo | null = null;
   #onAddress = (): void => {};
 
@@ -71,18 +81,28 @@ export class ServiceProcesses {
   async start(surroundings: Surroundings, onAddress = (): void => {}): Promise<void> {
     this.#onAddress = onAddress;
     const folder = this.#folderFor(surroundings);
+    const isEager = this.#flags.eagerServices === true || this.#flags.demo === true;
+    const watching = isEager ? null : this.#watchParts(surroundings, folder);
     const starts = new Map<string, Promise<void>>();
     // The table lists each service after those that it needs.
     for (const service of this.#services) {
       const needed = Object.keys(service.row.neighbours ?? {}).map((name) => starts.get(name));
-      const start = Promise.all(needed).then(() => service.start(surroundings, folder));
+      const mayWait = service.row.onDemand && watching?.then(async (parts) => !(await mustRun(service.row, parts)));
+      const start = Promise.all([mayWait, ...needed]).then(([waits]) =>
+        waits ? service.startOnDemand(surroundings, folder) : service.start(surroundings, folder),
+      );
       starts.set(service.row.name, start);
     }
     this.#started = Promise.all(starts.values());
     const demo = this.#flags.demo === true ? this.#startDemo(surroundings, folder, starts) : null;
     // A stop interrupts the demo's requests to the services.
-    await Promise.all([this.#started, demo?.catch((error) => (this.#isStopping ? null : Promise.reject(error)))]);
-    if (this.#isStopping) return;
+    const [parts] = await Promise.all([
+      watching,
+      this.#started,
+      demo?.catch((error) => (this.#stop.signal.aborted ? null : Promise.reject(error))),
+    ]);
+    if (parts !== null) void watchForWork(this.#services, parts).then(() => parts.admin.close());
+    if (this.#stop.signal.aborted) return;
     const reached = this.#services.flatMap(({ ready, row }) => (ready === null ? [] : [{ ...ready, row }]));
     const reach = whoCanReach(reached, surroundings);
     if (this.#flags.json === true) this.#io.error(reach);
@@ -112,17 +132,25 @@ export class ServiceProcesses {
 
   /** Stops the services. One that has not ended after its `shutdown.graceful.ms` is killed. */
   async stop(): Promise<void> {
-    this.#isStopping = true;
+    this.#stop.abort();
     await this.#demo?.stop();
     const stops = new Map<ServiceProcess, Promise<void>>();
     for (const service of this.#services.toReversed())
       stops.set(service, service.stop(Promise.all(this.#usersOf(service.row).map((user) => stops.get(user)))));
-    await Promise.all(stops.values());
+    await Promise.all([...stops.values(), this.#admin?.close()]);
     await this.#demo?.removeFiles();
   }
 
   killAll(): void {
     for (const service of this.#services) service.kill();
+  }
+
+  async #watchParts(surroundings: Surroundings, folder: string | null) {
+    const options = await clientOptionsOf(this.#io, connectionTo(surroundings));
+    const admin = new Admin({ ...options, apiTimeoutMs: pollMsMax });
+    this.#admin = admin;
+    const logger = createProcessLogger({ level: this.#flags.logLevel, isTerminal: this.#io.isTerminal });
+    return { admin, logger, work: new StoredWork(admin, folder), timers: systemTimers, signal: this.#stop.signal };
   }
 
   async #startDemo(
@@ -131,7 +159,7 @@ export class ServiceProcesses {
     starts: Map<string, Promise<void>>,
   ): Promise<void> {
     const { ShopDemo } = await import("../demo/shop/shop-demo.ts");
-    if (this.#isStopping) return;
+    if (this.#stop.signal.aborted) return;
     this.#demo = new ShopDemo({
       bootstrap,
       folder: folder === null ? null : join(folder, "demo"),

@@ -1,6 +1,25 @@
 // A row of the service table: what is known about a service before its module is loaded.
 import type { Service } from "@blumfeld/service";
 
+/** Where a service with its default settings stores its work. */
+export interface WorkPlaces {
+  readonly topics: readonly string[];
+  /** The keys of the records that are no work, such as those that the service writes at each start. */
+  readonly idleKey?: RegExp;
+  /** The name of its folder among those of the services. */
+  readonly folder?: string;
+}
+
+/** What `blum start` needs to stand in for a service until its first request. A test compares it with the `Service`. */
+export interface OnDemand extends Pick<Service, "environmentPrefix" | "port"> {
+  readonly securePort?: number;
+  /** The scheme of its address without TLS. Default: http. */
+  readonly scheme?: string;
+  /** The JSON of its `/health`, if that has a format of its own. */
+  readonly health?: object;
+  readonly work?: WorkPlaces;
+}
+
 export interface ServiceRow {
   readonly name: string;
   /** The service's name for people, such as "Schema Registry". */
@@ -37,6 +56,8 @@ export interface ServiceRow {
   readonly isOnlyByName?: boolean;
   /** Whether the service mostly waits, so that a small young generation costs it little CPU time. */
   readonly isMostlyIdle?: boolean;
+  /** Without this, the service always starts together with the broker. */
+  readonly onDemand?: OnDemand;
   load(): Promise<Service>;
 }
 

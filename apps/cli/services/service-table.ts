@@ -13,12 +13,22 @@ export const serviceTable: readonly ServiceRow[] = [
   {
     name: "registry",
     title: "Schema Registry",
+    onDemand: {
+      port: 8081,
+      environmentPrefix: "SCHEMA_REGISTRY_",
+      work: { topics: ["_schemas"], idleKey: /^\{"keytype":"NOOP"/ },
+    },
     variable: "BLUM_REGISTRY",
     load: async () => (await import("@blumfeld/registry")).registryService,
   },
   {
     name: "catalog",
     title: "Iceberg catalog",
+    onDemand: {
+      port: 8181,
+      environmentPrefix: "CATALOG_",
+      work: { topics: ["_catalog"], idleKey: /^\["signing-key"/ },
+    },
     variable: "BLUM_CATALOG",
     isMostlyIdle: true,
     listenerPrefix: "listeners.https.",
@@ -29,6 +39,13 @@ export const serviceTable: readonly ServiceRow[] = [
   {
     name: "connect",
     title: "Kafka Connect",
+    onDemand: {
+      port: 8083,
+      environmentPrefix: "CONNECT_",
+      health: { status: "healthy", message: "Worker has no connectors, and starts at its first request." },
+      // The records of a connector's tasks stay when it is deleted.
+      work: { topics: ["connect-configs"], idleKey: /^(?!connector-)/ },
+    },
     variable: "BLUM_CONNECT",
     secured: (folder) => ({ ...registryLoginIn(folder), ...catalogTrustIn(folder), ...secretsKeyIn(folder) }),
     stored: secretsKeyIn,
@@ -46,6 +63,7 @@ export const serviceTable: readonly ServiceRow[] = [
   {
     name: "rest",
     title: "REST Proxy",
+    onDemand: { port: 8082, environmentPrefix: "KAFKA_REST_" },
     // Without a fixed growth, V8 collects the whole heap so often while the proxy fetches that reading takes up to twice the CPU time.
     heapGrowthPercent: 300,
     secured: (folder) => ({ "schema.registry.url": "https://localhost:8081", ...registryLoginIn(folder) }),
@@ -55,6 +73,13 @@ export const serviceTable: readonly ServiceRow[] = [
   {
     name: "mqtt",
     title: "MQTT gateway",
+    onDemand: {
+      port: 1883,
+      securePort: 8883,
+      scheme: "mqtt",
+      environmentPrefix: "MQTT_",
+      work: { topics: ["_mqtt_sessions", "_mqtt_retained"], idleKey: /^gateway:/ },
+    },
     heapGrowthPercent: 40,
     listenerPrefix: "listeners.mqtts.",
     load: async () => (await import("@blumfeld/mqtt")).mqttService,
@@ -71,6 +96,7 @@ export const serviceTable: readonly ServiceRow[] = [
   {
     name: "console",
     title: "Web console",
+    onDemand: { port: 8080, environmentPrefix: "CONSOLE_" },
     isMostlyIdle: true,
     listenerPrefix: "listeners.https.",
     secured: (folder) => ({

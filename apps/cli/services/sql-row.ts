@@ -8,6 +8,7 @@ export const sqlHeapGrowthPercent = 60;
 export const sqlRow: ServiceRow = {
   name: "sql",
   title: "SQL gateway",
+  onDemand: { port: 8084, environmentPrefix: "SQL_GATEWAY_", work: { topics: ["_sql_jobs"], folder: "sql" } },
   heapGrowthPercent: sqlHeapGrowthPercent,
   variable: "BLUM_GATEWAY",
   secured: (folder) => ({ ...registryLoginIn(folder), ...catalogTrustIn(folder), ...secretsKeyIn(folder) }),

@@ -1,4 +1,5 @@
 // What `blum start` tells its services about the broker that they run beside.
+import { adminName } from "../secure/how-to-connect.ts";
 
 export interface Surroundings {
   readonly bootstrap: string;
@@ -28,3 +29,9 @@ export interface Surroundings {
 export const besideVariable = "BLUM_BESIDE";
 
 export const isLoopback = (host: string): boolean => /^(localhost|\[?::1\]?|127(\.\d+){3})$/.test(host);
+
+/** The options with which a command connects to the broker as its administrator. */
+export const connectionTo = ({ bootstrap, secureDirectory }: Surroundings) => ({
+  bootstrap,
+  ...(secureDirectory !== null && { commandConfig: `${secureDirectory}/${adminName}.properties` }),
+});

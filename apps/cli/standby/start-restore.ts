@@ -6,10 +6,9 @@ import { planRole, roleOf, serviceTopicsOf, setRole } from "@blumfeld/standby/ro
 import type { BackupStore } from "@blumfeld/standby/stores";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import type { CliIo } from "@blumfeld/terminal/io";
-import { adminName } from "../secure/how-to-connect.ts";
 import type { ServiceProcesses } from "../services/service-processes.ts";
 import { serviceTable } from "../services/service-table.ts";
-import type { Surroundings } from "../services/surroundings.ts";
+import { connectionTo, type Surroundings } from "../services/surroundings.ts";
 import { storeAt } from "./flags.ts";
 import { carryOut, planFor, type RestoreFlags, roleRequestOf, runRestore } from "./restore-command.ts";
 import { showRestoredWork } from "./restored-work.ts";
@@ -120,8 +119,3 @@ export class StartRestore {
     this.#io.error(`Nothing is restored, because ${past}. ${roleText(role)}\n`);
   }
 }
-
-const connectionTo = ({ bootstrap, secureDirectory }: Surroundings) => ({
-  bootstrap,
-  ...(secureDirectory !== null && { commandConfig: `${secureDirectory}/${adminName}.properties` }),
-});

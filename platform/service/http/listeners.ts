@@ -9,7 +9,7 @@ import {
   SettingsRefused,
 } from "@blumfeld/core/model/settings";
 import { parsePrincipalMapping, subjectOf } from "@blumfeld/core/security";
-import { type HttpServer, PageGuard } from "@blumfeld/host/http";
+import { type BoundPlace, type HttpServer, PageGuard, reachableHosts } from "@blumfeld/host/http";
 import { machineName } from "@blumfeld/host/process";
 import { TlsSource } from "@blumfeld/host/security";
 import type { HttpSettings } from "../settings/http-settings.ts";
@@ -157,13 +157,15 @@ export interface BindOptions {
   readonly otherPorts: readonly number[];
   /** The name under which the user writes the setting `listeners`. */
   readonly setting: string;
+  /** Where the parent process has bound the only listener. Nothing is bound here then. */
+  readonly held?: BoundPlace | undefined;
 }
 
 /** Binds the listeners and returns their addresses. Rejects with ServiceRefused if an address is in use or cannot be used. */
 export async function bind(
   server: HttpServer,
   listeners: readonly Listener[],
-  { otherPorts, setting }: BindOptions = { otherPorts: [], setting: "listeners" },
+  { held, otherPorts, setting }: BindOptions = { otherPorts: [], setting: "listeners" },
 ): Promise<BoundUrls> {
   const listen = (listener: Listener, [next, ...rest]: readonly number[]): ReturnType<HttpServer["listen"]> =>
     server.listen(listener).catch((error: unknown) => {
@@ -175,19 +177,13 @@ export async function bind(
   const urls: string[] = [];
   const remoteUrls: string[] = [];
   for (const listener of listeners) {
-    const bound = await listen(listener, otherPorts);
+    const bound = held ?? (await listen(listener, otherPorts));
     const urlWith = (host: string): string => `${listener.name}://${formatHostAndPort(host, bound.port)}`;
-    const host = reachable(bound.host);
-    urls.push(urlWith(host));
-    remoteUrls.push(urlWith(host === bound.host ? host : machineName()));
+    const { local, remote } = reachableHosts(bound.host);
+    urls.push(urlWith(local));
+    remoteUrls.push(urlWith(remote));
   }
   return { urls, remoteUrls };
-}
-
-/** The host by which clients on this machine reach the service. If it listens on all addresses, this is the loopback address. */
-function reachable(host: string): string {
-  if (host === "0.0.0.0") return "127.0.0.1";
-  return host === "::" || host === "" ? "::1" : host;
 }
 
 const complaints: Readonly<Record<string, string>> = {

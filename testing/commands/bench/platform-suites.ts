@@ -11,6 +11,7 @@ import { lakeSuite } from "./lake/lake-suite.ts";
 import type { Row } from "./measure.ts";
 import { measureMqtt, mqttFigures } from "./mqtt/mqtt-measures.ts";
 import type { Options } from "./options.ts";
+import { measureQuiet, quietFigures } from "./quiet-measure.ts";
 import { measureRegistry, registryFigures } from "./registry/registry-measures.ts";
 import { measureService, serviceFigures } from "./registry/service-measures.ts";
 import { measureValidation, validationFigures } from "./registry/validation-measure.ts";
@@ -67,6 +68,7 @@ export function platformSuites(options: Options): Suite[] {
     historySuite(rounds),
     ownSuite("consumer-memory", consumerMemoryFigures, rounds, measureConsumerMemory),
     ownSuite("demo", demoFigures, rounds, measureDemo),
+    ownSuite("quiet", quietFigures, rounds, measureQuiet),
     ownSuite("mqtt", mqttFigures, rounds, () => measureMqtt(isQuick)),
     ownSuite("rest", restFigures, rounds, () => measureRest(isQuick ? 50_000 : 500_000)),
     ownSuite("rights", rightsFigures, rounds, () => measureRights(isQuick ? 2 : 10)),

@@ -2,7 +2,7 @@
 // query survive kill -9 on other ports, and no process is left behind.
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { expect, onTestFinished, test } from "vitest";
 import { publish } from "../../support/mqtt/client-packets.ts";
@@ -122,10 +122,13 @@ test("blum start --with all", { timeout: 300_000 }, async () => {
 
   // The broker has another port after this restart.
   const killed = new Set(first.processes().values());
-  expect(killed.size).toBe(9);
+  // Nothing has needed the catalog.
+  expect(killed.size).toBe(8);
   await first.end("SIGKILL");
   const second = await start();
   expect([...killed].filter(isAlive)).toEqual([]);
+  for (const name of ["connect", "sql", "ksql"])
+    expect([...second.processes().keys()].map((path) => basename(path))).toContain(`${name}.lock`);
   await order(second, "Prague", 7);
   await expect.poll(() => linesOf("totals.txt").at(-1), patiently).toBe('{"city":"Prague","total":12}');
   expect(await json(`${second.urls.console}/api/jobs`)).toMatchObject({ rows: [{ state: "RUNNING" }] });

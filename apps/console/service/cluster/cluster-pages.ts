@@ -176,7 +176,12 @@ const restFigures: Readonly<Record<string, string>> = {
 
 export async function clientsPage(ports: CachedPorts, { targets }: Neighbours): Promise<ClientsPage> {
   const figuresOf = (target: Target | null, names: Readonly<Record<string, string>>) =>
-    target === null ? null : partOf(ports, async () => ({ figures: figuresIn(await metricsOf(target), names) }));
+    target === null
+      ? null
+      : partOf(ports, async () => {
+          if (await target.isDormant?.()) return { figures: Object.values(names).map((name) => ({ name, value: 0 })) };
+          return { figures: figuresIn(await metricsOf(target), names) };
+        });
   const [mqtt, rest] = await Promise.all([figuresOf(targets.mqtt, mqttFigures), figuresOf(targets.rest, restFigures)]);
   return { mqtt, rest };
 }

@@ -17,8 +17,8 @@ export async function certificateFindings(
 ): Promise<Finding[]> {
   const read = async (): Promise<Finding[]> => {
     const nowMs = view.parts.clock.wallMs();
-    const ofServices = Object.values(targets).map((target) =>
-      target === null ? [] : serviceCertificates(target.url, target.fetch, nowMs),
+    const ofServices = Object.values(targets).map(async (target) =>
+      target === null || (await target.isDormant?.()) ? [] : serviceCertificates(target.url, target.fetch, nowMs),
     );
     return (await Promise.all([brokerCertificates(view.parts.options, nowMs), ...ofServices])).flat();
   };

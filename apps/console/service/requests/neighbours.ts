@@ -1,9 +1,9 @@
 // Clients for the services around the cluster: Schema Registry, Connect and others. Their addresses come only from the settings, never from the page.
 import { ConnectClient } from "@blumfeld/connect/client";
 import type { Settings } from "@blumfeld/core/model/settings";
-import { basicAuthorization, type HttpFetch, plainFetch } from "@blumfeld/host/http";
+import { basicAuthorization, type HttpFetch, isDormant, plainFetch } from "@blumfeld/host/http";
 import { fetchWith, RegistryClient, registryFromProperties } from "@blumfeld/registry/client";
-import { ServiceRefused } from "@blumfeld/service";
+import { isBesideBroker, type ServiceContext, ServiceRefused } from "@blumfeld/service";
 import { Schemas } from "../decoding/schemas.ts";
 import {
   Neighbour,
@@ -28,6 +28,8 @@ export interface Target {
   readonly url: string;
   /** Sends a request with the rights of the user. */
   readonly fetch: HttpFetch;
+  /** Whether the service has no work and no process yet. A survey leaves it out then, because a request would start it. */
+  readonly isDormant?: (() => Promise<boolean>) | undefined;
 }
 
 /** The settings may have this value in place of a login for another service. It stands for the login of the user who asks. */
@@ -41,7 +43,7 @@ const registryMsMax = 3_000;
  */
 export function neighboursFrom(
   settings: Settings<ConsoleSettings>,
-  parts: NeighbourParts,
+  parts: NeighbourParts & Pick<ServiceContext, "cluster">,
   isLoginNeeded: boolean,
 ): (person: Person | null) => Neighbours {
   const other = (name: Exclude<NeighbourName, "registry">): NeighbourOptions => {
@@ -67,10 +69,20 @@ export function neighboursFrom(
       .filter(({ urls }) => urls.length > 0)
       .map((one) => [one.name, { ...one, neighbour: new Neighbour(one, parts) }]),
   );
+  // A service that has started never becomes dormant again.
+  const started = new Set<string>();
+  const isStillDormant = async (url: string): Promise<boolean> => {
+    if (!isBesideBroker(parts.cluster) || started.has(url)) return false;
+    if (await isDormant(url)) return true;
+    started.add(url);
+    return false;
+  };
   return (person) => {
     const target = (name: NeighbourName): Target | null => {
       const found = known.get(name);
-      return found === undefined ? null : { url: found.urls[0]!, fetch: found.neighbour.fetchFor(person) };
+      if (found === undefined) return null;
+      const url = found.urls[0]!;
+      return { url, fetch: found.neighbour.fetchFor(person), isDormant: () => isStillDormant(url) };
     };
     const registryClient = (isDecoding: boolean): RegistryClient | null => {
       const found = known.get("registry");

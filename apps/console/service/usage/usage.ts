@@ -48,12 +48,13 @@ export class Usage {
     const stepServices = { connectors: targets.connect, jobs: sql, queries: ksql, schemas: null };
     this.#view = view;
     const source = (check: UserSource["check"], what: string, read: (topics: readonly string[]) => Promise<Told>) => {
-      const told = new Cached(view.parts, async () => {
+      const told = new Cached(view.parts, async (): Promise<Told> => {
+        const service = stepServices[check];
+        if (await service?.isDormant?.()) return { users: [], isWhole: true };
         const { described } = view.topics;
         if (described.isNew) await described.part(servicesMsMax);
         const found = await read(described.value?.topics.names ?? []);
         if (check === "connectors") view.groups.commitIntervalsMs = commitIntervalsOf(found);
-        const service = stepServices[check];
         if (service === null) return found;
         return stepsAt(service, view.parts.clock).then(
           (steps): Told => ({ ...found, stepReport: { steps, nowMs: view.parts.clock.wallMs() } }),
