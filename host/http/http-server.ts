@@ -37,6 +37,8 @@ export interface HttpPlace {
   readonly host: string;
   /** The port to bind; 0 for any free port. */
   readonly port: number;
+  /** Whether 127.0.0.1 means only that address, and not ::1 too. */
+  readonly isExact?: boolean;
   /** Returns the certificates and keys for a new connection; called for each one, because they may change. Null: connections are not encrypted. */
   readonly tls: (() => TlsMaterial) | null;
 }
@@ -161,9 +163,9 @@ export class HttpServer {
   }
 
   /** Binds every address that the host name resolves to. Rejects with the system's error code (`EADDRINUSE` and so on). */
-  async listen({ host, port, tls }: HttpPlace): Promise<BoundPlace> {
+  async listen({ tls, ...place }: HttpPlace): Promise<BoundPlace> {
     const acceptor = this.acceptorFor(tls);
-    const bound = await listenOn({ host, port }, () =>
+    const bound = await listenOn(place, () =>
       createNetServer(
         // Without keep-alive, the server would not notice that a client has vanished, and its streamed request would stay open for as long as a request may
         // take.

@@ -5,7 +5,7 @@ import { ConnectCallError, ConnectClient } from "@blumfeld/connect/client";
 import { someOf } from "@blumfeld/core/base";
 import { type Finding, problem } from "@blumfeld/core/base/findings";
 import { defaultSecretsTopic } from "@blumfeld/core/security";
-import type { HttpFetch } from "@blumfeld/host/http";
+import { type HttpFetch, isDormant } from "@blumfeld/host/http";
 import type { SecretFacts } from "@blumfeld/service";
 import { ForeignService } from "@blumfeld/terminal/connection/same-cluster";
 import { serviceFetch } from "@blumfeld/terminal/connection/service-login";
@@ -33,6 +33,7 @@ export async function workerFacts(io: CliIo, flags: NoticeFlags, admin: Admin): 
   const unreadable = new Set<string>();
   const asking = workers.map(async (service) => {
     const { origin, url } = service;
+    if (origin !== "found" && (await isDormant(url))) return;
     try {
       await confirmService(io, flags, service);
     } catch (error) {

@@ -4,7 +4,7 @@ import type { Service } from "@blumfeld/service";
 /** Where a service with its default settings stores its work. */
 export interface WorkPlaces {
   readonly topics: readonly string[];
-  /** The keys of the records that are no work, such as those that the service writes at each start. */
+  /** The keys in the first topic that are no work, such as those that the service writes at each start. */
   readonly idleKey?: RegExp;
   /** The name of its folder among those of the services. */
   readonly folder?: string;

@@ -43,8 +43,8 @@ export const serviceTable: readonly ServiceRow[] = [
       port: 8083,
       environmentPrefix: "CONNECT_",
       health: { status: "healthy", message: "Worker has no connectors, and starts at its first request." },
-      // The records of a connector's tasks stay when it is deleted.
-      work: { topics: ["connect-configs"], idleKey: /^(?!connector-)/ },
+      // The records of a connector's tasks stay when it is deleted. Only a worker can check the keys of secrets.
+      work: { topics: ["connect-configs", "_secrets"], idleKey: /^(?!connector-)/ },
     },
     variable: "BLUM_CONNECT",
     secured: (folder) => ({ ...registryLoginIn(folder), ...catalogTrustIn(folder), ...secretsKeyIn(folder) }),

@@ -22,6 +22,9 @@ test("a connector is work until it is deleted, and an unchanged topic is read on
   expect(await hasWork()).toBe(true);
   await topic.send({ key: "connector-a", value: null });
   expect(await hasWork()).toBe(false);
+  const secrets = await cluster.createTopic("_secrets", { isExactName: true, partitions: 1 });
+  await secrets.send({ key: "password", value: "{}" });
+  expect(await hasWork()).toBe(true);
   await cluster.createTopic("_sql_jobs", { isExactName: true, partitions: 2 });
   expect(await work.isIn(placesOf("sql"))).toBe(true);
   await expect(work.isIn({ topics: ["no topic"] })).rejects.toThrow();

@@ -30,7 +30,7 @@ export class StoredWork {
       const [end] = await this.#admin.listOffsets([{ topic: name, partition: 0, spec: "latest" }]);
       const version = `${id} ${end!.offset}`;
       if (this.#emptyAt.get(name) === version) continue;
-      if (await this.#hasRecords(name, idleKey)) return true;
+      if (await this.#hasRecords(name, name === topics[0] ? idleKey : undefined)) return true;
       this.#emptyAt.set(name, version);
     }
     return false;

@@ -21,6 +21,8 @@ export interface Listener {
   readonly name: string;
   readonly host: string;
   readonly port: number;
+  /** Whether 127.0.0.1 means only that address, because another listener may have ::1 at the same port. */
+  readonly isExact?: boolean;
   readonly tls: (() => TlsMaterial) | null;
 }
 
@@ -94,6 +96,7 @@ export function listenersFrom(
         name: scheme === "http" ? protocol.plain : protocol.secure,
         host: parsed.host,
         port: parsed.port,
+        isExact: texts.length > 1,
         tls: source && (() => source.now()),
       });
   }
