@@ -20,7 +20,7 @@ test.each([
 ])("the installed command runs all services %s", { timeout: installMsMax }, async (_where, nodeOptions) => {
   const project = await installedProject();
   vi.stubEnv("NODE_OPTIONS", nodeOptions);
-  const started = startCommand(installedBlum(project), project, ["--listen", "0", "--with", "all"]);
+  const started = startCommand(installedBlum(project), project, ["--listen", "0", "--with", "all", "--eager-services"]);
   vi.unstubAllEnvs();
   const { blum, bootstrap, end, output, urls } = await started;
   onTestFinished(async () => {

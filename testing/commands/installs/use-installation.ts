@@ -16,7 +16,13 @@ await broker.close();`;
 execFileSync(process.execPath, ["--input-type=module", "-e", embedding]);
 
 const command = resolve("node_modules/.bin/blum");
-const { blum, end, urls } = await startCommand(command, process.cwd(), ["--listen", "0", "--with", "all"]);
+const { blum, end, urls } = await startCommand(command, process.cwd(), [
+  "--listen",
+  "0",
+  "--with",
+  "all",
+  "--eager-services",
+]);
 try {
   assert.ok((await consolePageFiles(urls.console)).includes("text/javascript"), "the console's page names no script");
   writeFileSync("orders.txt", "three apples\n");

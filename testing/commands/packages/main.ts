@@ -68,7 +68,14 @@ function run(name: string, command: string, args: readonly string[], wanted = ""
 /** Starts the command that is installed in `project`, and loads the console's page with its script and styles. */
 async function openConsole(name: string, project: string): Promise<void> {
   const blum = join(project, "node_modules", ".bin", "blum");
-  const { end, urls } = await startCommand(blum, project, ["--memory", "--listen", "0", "--with", "all"]);
+  const { end, urls } = await startCommand(blum, project, [
+    "--memory",
+    "--listen",
+    "0",
+    "--with",
+    "all",
+    "--eager-services",
+  ]);
   try {
     const types = await consolePageFiles(urls.console);
     if (!types.includes("text/javascript")) throw new Error(`${name}: the page names no script`);

@@ -53,7 +53,15 @@ export class SecureStart implements AsyncDisposable {
       ...(heapMegabytes && { NODE_OPTIONS: `--max-old-space-size=${heapMegabytes}` }),
       AWS_EC2_METADATA_DISABLED: "true",
     };
-    const all = [blumPath, ...args, "--with", services.join(), ...settings.flatMap((setting) => ["--set", setting])];
+    // The budgets are measured at the processes of the services.
+    const all = [
+      blumPath,
+      ...args,
+      "--eager-services",
+      "--with",
+      services.join(),
+      ...settings.flatMap((setting) => ["--set", setting]),
+    ];
     this.#process = startService(process.execPath, all, { cwd: this.folder, env, logFile: this.#logFile });
   }
 
