@@ -3,6 +3,7 @@
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { createInterface } from "node:readline";
@@ -15,6 +16,8 @@ import { licensesFile, programFile } from "./targets.ts";
 
 const slowly = { timeout: 600_000 };
 const patiently = { timeout: 120_000, interval: 200 };
+const mqttConnect = Buffer.from("100d00044d5154540402003c000161", "hex");
+const mqttAccepted = Buffer.from("20020000", "hex");
 const execute = promisify(execFile);
 const here = fileURLToPath(new URL(".", import.meta.url));
 const folder = mkdtempSync(join(tmpdir(), "blumfeld-single-"));
@@ -55,7 +58,7 @@ async function start(...args: string[]) {
     running.child.stdin!.end(input);
     return (await running).stdout;
   };
-  return { end, home: cwd, log: () => log, run, urlOf: (service: string) => printed("url", service) };
+  return { bootstrap, end, home: cwd, log: () => log, run, urlOf: (service: string) => printed("url", service) };
 }
 
 test("it has a version, and the licences of what is in it", slowly, async () => {
@@ -100,17 +103,30 @@ test("it runs every service and the console, and loads a user's plug-in", slowly
   const plugin = join(folder, "plugin.mjs");
   writeFileSync(plugin, "export const plugins = [function Unchanged(record) { return record; }];");
   const { urlOf } = await start("--with", "all", "--set", `connect.plugin.path=${plugin}`);
-  for (const service of ["registry", "catalog", "connect", "rest", "mqtt", "sql", "ksql"]) {
-    const health = new URL("/health", (await urlOf(service)).replace("mqtt:", "http:"));
-    await expect.poll(async () => (await fetch(health)).status, { ...patiently, message: service }).toBe(200);
+  // A service starts at its first real request, which /health is not.
+  const routes = {
+    registry: "/subjects",
+    catalog: "/v1/config",
+    connect: "/connectors",
+    rest: "/topics",
+    sql: "/v1/info",
+    ksql: "/info",
+  };
+  for (const [service, route] of Object.entries(routes)) {
+    const url = new URL(route, await urlOf(service));
+    await expect.poll(async () => (await fetch(url)).status, { ...patiently, message: service }).toBe(200);
   }
+  const device = connect(Number(new URL(await urlOf("mqtt")).port), "127.0.0.1");
+  device.write(mqttConnect);
+  expect(await once(device, "data")).toEqual([mqttAccepted]);
+  device.destroy();
   const plugins = await fetch(`${await urlOf("connect")}/connector-plugins?connectorsOnly=false`);
   expect(await plugins.text()).toContain("Unchanged");
   expect(await consolePageFiles(await urlOf("console"))).toEqual(["text/html", "text/css", "text/javascript"]);
 });
 
 test("it runs a user's SQL function in threads", slowly, async () => {
-  const { home, run } = await start("--memory", "--no-console");
+  const { bootstrap, home, run } = await start("--memory", "--no-console");
   const contents = `import { isMainThread } from "node:worker_threads";
     import { scalarFunction, sql } from "@blumfeld/sql/functions/user/index.ts";
     const call = () => (isMainThread ? "main" : "worker");
@@ -124,7 +140,7 @@ test("it runs a user's SQL function in threads", slowly, async () => {
      CREATE FUNCTION place AS './functions.cjs#place' LANGUAGE JAVASCRIPT;
      CREATE TEMPORARY TABLE numbers (n INT) WITH ('connector' = 'datagen', 'number-of-rows' = '100');
      CREATE TEMPORARY TABLE seen (n INT, name STRING, PRIMARY KEY (n) NOT ENFORCED) WITH ('connector' = 'upsert-kafka',
-       'topic' = 'places', 'key.format' = 'json', 'value.format' = 'json');
+       'topic' = 'places', 'properties.bootstrap.servers' = '${bootstrap}', 'key.format' = 'json', 'value.format' = 'json');
      INSERT INTO seen SELECT n, place(CAST(COUNT(*) AS INT)) FROM numbers GROUP BY n`,
   ]);
   expect(await run(["consume", "places", "--from", "beginning", "--count", "90"])).toContain("worker");
