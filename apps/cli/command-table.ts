@@ -212,6 +212,11 @@ export const commandTable: readonly CommandRow[] = [
     load: async (io) => (await import("./commands/test.ts")).createTestCommand(io),
   },
   {
+    name: "fixture",
+    summary: "run a temporary cluster for a test framework",
+    load: async (io) => (await import("./commands/fixture.ts")).createFixtureCommand(io),
+  },
+  {
     name: "container",
     summary: "the entry point and the health check of the container image",
     load: async (io) => (await import("./commands/container.ts")).createContainerCommand(io, commandTable),

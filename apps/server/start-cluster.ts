@@ -42,6 +42,8 @@ export interface ClusterOptions {
   readonly logger?: Logger;
   /** Returns a node's clock, disk and network, for example for a simulation. Default: the machine's. */
   readonly portsOf?: (nodeId: number) => NodePorts;
+  /** Returns the address of the Schema Registry with which the brokers validate records, or null until it has one. */
+  readonly schemaRegistryUrl?: (() => string | null) | undefined;
   /** Receives each broker before each of its starts, so that the test kit can inspect it. */
   readonly onBroker?: (nodeId: number, broker: Broker) => void;
 }
@@ -89,9 +91,17 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Runnin
   const directoryOf = (nodeId: number): string => join(root, nodeFolderName(nodeId));
   const plan = planCluster({ host, clientPorts, controllerPorts: reserved.ports, directoryOf, properties });
   const clusterId = randomUuid(portsById.get(1)!.random);
-  const { onBroker } = options;
+  const { onBroker, schemaRegistryUrl } = options;
   const nodes = plan.map(
-    (planned) => new Node(planned, { clusterId, logger, onBroker, reserved, ports: portsById.get(planned.nodeId)! }),
+    (planned) =>
+      new Node(planned, {
+        clusterId,
+        logger,
+        onBroker,
+        schemaRegistryUrl,
+        reserved,
+        ports: portsById.get(planned.nodeId)!,
+      }),
   );
   const close = async (): Promise<void> => {
     // Nodes without the controller role stop first, because a broker has to tell a controller that it leaves.
@@ -132,7 +142,7 @@ function machinePorts(storage: "memory" | "file", bothLoopbacks: boolean): (node
   });
 }
 
-interface NodeParts extends Pick<ClusterOptions, "onBroker"> {
+interface NodeParts extends Pick<ClusterOptions, "onBroker" | "schemaRegistryUrl"> {
   /** The cluster id for directories that have not been formatted yet. */
   readonly clusterId: string;
   readonly logger: Logger;
@@ -183,7 +193,7 @@ class Node implements ClusterNode {
   async #startNow(): Promise<void> {
     if (this.#running !== null) return;
     const planned = this.#planned;
-    const { logger, onBroker, ports, reserved } = this.#parts;
+    const { logger, onBroker, ports, reserved, schemaRegistryUrl } = this.#parts;
     const properties = { ...planned.properties };
     // A restarted node keeps its address and port, because clients know the node by them.
     if (this.bootstrap !== "")
@@ -196,6 +206,7 @@ class Node implements ClusterNode {
     this.#running = await startNode({
       settings,
       isInMemory: false,
+      schemaRegistryUrl,
       logger: logger.child({ nodeId: planned.nodeId }),
       registry: new MetricRegistry(),
       ports: { ...ports, network: reserved.takenOverBy(ports.network) },
