@@ -8,6 +8,7 @@ export const checkSummaries: Readonly<Record<string, string>> = {
   crash: "kill -9 and power losses lose no acknowledged record",
   "exactly-once": "transactions copy every record once while processes are killed",
   examples: "the programs of examples/",
+  fixtures: "the wheel and the JUnit extension work in projects without Node, and leave nothing after a kill",
   flood: "thousands of hostile connections",
   fuzz: "invalid frames and damaged log files",
   hunt: "seeded checks and kill tests on fresh seeds, and the checks that have waited longest",

@@ -19,6 +19,7 @@ export const usage = `npm run check -- bench [MEASURE…] [options]
                     controller (a million partitions in simulation), idle-partitions (20,000 on each of three nodes),
                     registry: Avro and Protobuf beside other libraries, the service beside a bare HTTP server, 100,000 schemas,
                     and producers whose records the broker checks by their schemas; the last alone: validation,
+                    fixtures: a test's first record in pytest and JUnit, beside Spring's @EmbeddedKafka,
                     mqtt: the MQTT gateway beside Mosquitto, which keeps nothing on disk,
                     rights: REST, MQTT and Connect with logins, beside the same without,
                     history: the starts of services after a long history; one by name too, such as history-mqtt,

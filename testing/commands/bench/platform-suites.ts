@@ -6,6 +6,7 @@ import { historySuite } from "./age/start-history.ts";
 import { bucketSuite } from "./bucket/bucket-suite.ts";
 import { connectMeasureNames, connectRows } from "./connect/connect-measures.ts";
 import { consoleFigures, measureConsole } from "./console/console-measures.ts";
+import { fixturesSuite } from "./fixtures/fixtures-suite.ts";
 import { ksqlNames, ksqlRows } from "./ksql/ksql-measures.ts";
 import { lakeSuite } from "./lake/lake-suite.ts";
 import type { Row } from "./measure.ts";
@@ -66,6 +67,7 @@ export function platformSuites(options: Options): Suite[] {
     bucketSuite(options),
     standbySuite(options),
     historySuite(rounds),
+    fixturesSuite(rounds),
     ownSuite("consumer-memory", consumerMemoryFigures, rounds, measureConsumerMemory),
     ownSuite("demo", demoFigures, rounds, measureDemo),
     ownSuite("quiet", quietFigures, rounds, measureQuiet),

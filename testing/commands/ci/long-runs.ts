@@ -61,6 +61,12 @@ export const longRuns: readonly LongRun[] = [
     seconds: 180,
   },
   {
+    name: "fixtures",
+    folders: ["apps/fixtures", "apps/cli/fixture", "tools/fixtures", "tools/executable"],
+    full: check("fixtures"),
+    seconds: 240,
+  },
+  {
     name: "installs",
     folders: ["tools/package", "tools/build"],
     full: check("installs"),
