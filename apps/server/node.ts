@@ -120,6 +120,8 @@ export interface RunningNode {
   troubles(): Trouble[];
   registeredBrokers(): { nodeId: number; endpoints: { host: string; port: number }[] }[];
   close(): Promise<void>;
+  /** Creates those topics that do not exist. Rejects with StartRefused. */
+  createTopics(topics: readonly FirstTopic[]): Promise<void>;
 }
 
 /** Starts the node. Rejects with StartRefused if the user can fix the cause. Everything opened so far is closed first. */
@@ -215,6 +217,7 @@ async function composeNode(parts: NodeParts, closers: Closers): Promise<Omit<Run
       endpoints: [...endpoints.values()],
     }));
   return {
+    createTopics: (topics) => createFirstTopics(node, topics, ports),
     ...address,
     clusterId,
     registeredBrokers,

@@ -14,6 +14,7 @@ import { systemClock, systemRandom, systemTimers } from "@blumfeld/host/process"
 import { TcpNetwork } from "@blumfeld/host/transport";
 import { formatNode } from "./base/format.ts";
 import { controllerCountOf, type PlannedNode, planCluster } from "./cluster-plan.ts";
+import type { FirstTopic } from "./first-topics.ts";
 import { ReservedPorts } from "./free-ports.ts";
 import { type NodePorts, type RunningNode, startNode } from "./node.ts";
 import { clusterDirectory, nodeFolderName, restoreNodeFolders } from "./node-folders.ts";
@@ -38,6 +39,8 @@ export interface ClusterOptions {
   readonly port?: number;
   /** Kafka's settings for all nodes. */
   readonly properties?: Readonly<Record<string, string | number | boolean>>;
+  /** Topics that are created before the cluster is ready. Those that exist stay as they are. */
+  readonly topics?: readonly FirstTopic[];
   /** Receives the nodes' log. Default: a silent logger. */
   readonly logger?: Logger;
   /** Returns a node's clock, disk and network, for example for a simulation. Default: the machine's. */
@@ -110,9 +113,13 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Runnin
   const started = await Promise.allSettled(nodes.map((node) => node.start()));
   await reserved.close();
   const failed = started.find((outcome) => outcome.status === "rejected");
-  if (failed !== undefined) {
+  try {
+    if (failed !== undefined) throw failed.reason;
+    // Only now can the replicas be spread over all brokers.
+    await nodes[0]!.createTopics(options.topics ?? []);
+  } catch (error) {
     await close();
-    throw failed.reason;
+    throw error;
   }
   return {
     bootstrap: nodes.map(({ bootstrap }) => bootstrap).join(","),
@@ -188,6 +195,10 @@ class Node implements ClusterNode {
     return this.#changes.run(async () => {
       this.#running = null;
     });
+  }
+
+  createTopics(topics: readonly FirstTopic[]): Promise<void> {
+    return this.#running!.createTopics(topics);
   }
 
   async #startNow(): Promise<void> {
