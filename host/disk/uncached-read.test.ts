@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
@@ -18,7 +18,8 @@ test("an uncached read returns the open file's bytes at any position, also when 
   await check(4095, 2);
   await check(7, 1_300_000);
   await check(1_200_005, 9);
-  rmSync(file.path);
+  // On Windows, a deleted file may keep its name while it is open.
+  renameSync(file.path, join(root, "former"));
   await check(1, 9);
   writeFileSync(file.path, "another file");
   await check(1, 9);
