@@ -2,13 +2,17 @@
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import * as fs from "node:fs";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
+import { parseArgs } from "node:util";
+import { packExecutables, planOf, type ReleaseFlags } from "./executables.ts";
 import { changesSince, notesOf, sectionOf } from "./notes.ts";
 import { checkVersion, setVersion, versionIn } from "./versions.ts";
 
 const usage = `npm run release -- VERSION   sets the version, drafts its notes in CHANGELOG.md, and records what it offers
 npm run release              builds the current version's files in dist/release/VERSION
+  --target TARGET            only for this target, such as macos-arm64; can be repeated
+  --executables DIRECTORY    takes the executables from there instead of building them in dist/executables
 `;
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
@@ -36,10 +40,11 @@ function prepare(version: string): string {
   return `The version is now ${version}. Edit its notes in CHANGELOG.md, run npm run format, commit, and run npm run release.\n`;
 }
 
-function build(): string {
+function build(flags: ReleaseFlags): string {
   const version = versionIn(root);
   const notes = sectionOf(changelog(), version);
   if (notes === null) throw new Error(`CHANGELOG.md has no notes for ${version}; first run npm run release -- VERSION`);
+  const plan = planOf(flags);
   tool("surface", "--check");
   const target = join(root, "dist", "release", version);
   const work = join(target, "work");
@@ -47,13 +52,9 @@ function build(): string {
   tool("package", work);
   for (const name of fs.readdirSync(work).filter((each) => each.endsWith(".tgz")))
     fs.renameSync(join(work, name), join(target, name));
-  const name = `blum-${version}-${process.platform}-${process.arch}`;
-  const executable = join(work, name, process.platform === "win32" ? "blum.exe" : "blum");
-  tool("executable", executable);
-  const said = output(executable, "--version").trim();
-  if (said !== version) throw new Error(`the executable has the version ${said}, not ${version}`);
+  if (flags.executables === undefined) tool("executable", ...plan.targets.flatMap((name) => ["--target", name]));
+  packExecutables(plan, version, resolve(flags.executables ?? join(root, "dist", "executables")), target);
   const pack = (file: string, ...what: string[]): string => output("tar", "-czf", join(target, file), ...what);
-  pack(`${name}.tar.gz`, "-C", work, name);
   pack(`blumfeld-chart-${version}.tar.gz`, "-C", "deploy/helm", "blumfeld");
   pack(`blumfeld-deploy-${version}.tar.gz`, "deploy", "docs/grafana");
   fs.rmSync(work, { recursive: true });
@@ -68,16 +69,20 @@ function build(): string {
     .map((file) => `${sumOf(file)}  ${file}\n`)
     .join("");
   fs.writeFileSync(join(target, "SHA256SUMS"), sums);
-  return `${sums}These files are in ${target}. Nothing was published.\n`;
+  return [`${sums}These files are in ${target}. Nothing was published.`, ...plan.omissions, ""].join("\n");
 }
 
-const [version, ...rest] = process.argv.slice(2);
 try {
-  if (version === "--help") process.stdout.write(usage);
-  else if (rest.length > 0) throw new Error(`too many arguments\n${usage}`);
+  const { positionals, values } = parseArgs({
+    allowPositionals: true,
+    options: { target: { type: "string", multiple: true }, executables: { type: "string" }, help: { type: "boolean" } },
+  });
+  const [version] = positionals;
+  if (values.help) process.stdout.write(usage);
+  else if (version !== undefined && process.argv.length > 3) throw new Error(`too many arguments\n${usage}`);
   else if (output("git", "status", "--porcelain") !== "")
     throw new Error("the working tree has changes; commit or remove them first");
-  else process.stdout.write(version === undefined ? build() : prepare(version));
+  else process.stdout.write(version === undefined ? build(values) : prepare(version));
 } catch (error) {
   const { message, stdout = "" } = error as Error & { stdout?: string };
   process.stderr.write(`release: ${message}\n${stdout}`);
