@@ -116,7 +116,8 @@ export default defineConfig({
     hookTimeout: 60_000,
     expect: { poll: { timeout: 20_000 } },
     // A test that starts Vitest itself must not share this run's modules.
-    env: { BLUMFELD_MODULES_FOLDER: "" },
+    // With MSYSTEM, hints are quoted as for Git Bash on Windows, so tests expect one text on every system.
+    env: { BLUMFELD_MODULES_FOLDER: "", MSYSTEM: "MINGW64" },
     pool: "forks",
     setupFiles: ["testing/support/test-setup.ts"],
     reporters: [bundledTests, new TestReporter(), ...(resultsFile === undefined ? [] : (["json"] as const))],
