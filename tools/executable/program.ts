@@ -51,7 +51,7 @@ export async function bundleProgram(root: string, work: string): Promise<Program
   const serverFolder = join(work, "server");
   const bundle = async (options: BuildOptions): Promise<Metafile> =>
     (await build({ outdir: folder, ...options, absWorkingDir: root, metafile: true })).metafile;
-  // zstd has no addon for Windows on arm64, which therefore needs the portable codec.
+  // zstd has no addon for Windows on arm64, so a Node.js without its own zstd needs the portable codec.
   const common = [...bundleOptions.plugins, portableCodecs];
   const plugins = [
     ...common,
