@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import { seededRandom } from "../base/index.ts";
 import { parseBrokerSettings } from "../model/settings/index.ts";
 import { type AppendedRecords, type MetadataQuorum, NotLeader, type QuorumListener } from "../quorum/index.ts";
-import { Controller, MetadataPublisher } from "./controller.ts";
+import { Controller, type ControllerOptions, MetadataPublisher } from "./controller.ts";
 import { type Decision, decisionOf } from "./decide/index.ts";
 
 const leader = { leaderId: 1, epoch: 1 };
@@ -33,7 +33,7 @@ class HeldQuorum {
   }
 }
 
-function setUp() {
+function setUp(options: Partial<ControllerOptions> = {}) {
   const parsed = parseBrokerSettings({
     "node.id": 1,
     "process.roles": "controller",
@@ -56,6 +56,7 @@ function setUp() {
     logger: quietLogger,
     idleIntervalMs: 0,
     firstRecords: () => [noOp],
+    ...options,
   });
   quorum.appends[0]!.commit();
   const heard: string[] = [];
@@ -94,4 +95,18 @@ test("an answer that was read from uncommitted records waits for them, and is lo
   quorum.appends[2]!.lose();
   await settled();
   expect(heard).toEqual(["write: NotLeader", "read: NotLeader"]);
+});
+
+test.each([
+  [{ voters: [1], isSnapshotDue: false }, false, 0],
+  [{ voters: [1], isSnapshotDue: false }, true, 1],
+  [{ voters: [1], isSnapshotDue: true }, false, 1],
+  [{ voters: [1, 2], isSnapshotDue: false }, false, 1],
+])("an idle leader with %j and writesIdleAlone=%s writes %i records", async (state, writesIdleAlone, count) => {
+  const timers = manualTimers();
+  const { quorum } = setUp({ timers, writesIdleAlone, idleIntervalMs: 500 });
+  Object.assign(quorum, state);
+  await timers.advance(500);
+  await timers.advance(500);
+  expect(quorum.appends).toHaveLength(1 + count);
 });
