@@ -24,6 +24,10 @@ import { originOf } from "./forward.ts";
 import { anyUnfencedBrokerId, isReachable, offlineReplicas, reachableBrokers } from "./reachable-brokers.ts";
 import { ancestryOf } from "./topic-ancestry.ts";
 
+/** The topics that the services create at their start, with their default names. */
+const serviceStateTopic =
+  /^(_schemas|_catalog|_mqtt_(sessions|retained)|connect-(configs|offsets|status)|_confluent-ksql-default__blumfeld_commands)$/;
+
 type MetadataParts = Pick<
   BrokerParts,
   "authorizer" | "metadata" | "cluster" | "clusterId" | "controllerChannel" | "logger"
@@ -142,9 +146,13 @@ function missingTopics(
   );
   const mayCreate = (name: string): boolean =>
     mayCreateAll || authorizer.authorize(context, AclOperation.Create, ResourceType.Topic, name);
-  const outcomes = creator.create(names.filter(mayCreate), originOf(context as RequestContext, creationMsMax));
+  // A dormant service creates its topics later, and could not use ones that have the broker's defaults.
+  const isReserved = (name: string): boolean =>
+    serviceStateTopic.test(name) && parts.cluster.settings.given.isGiven("blumfeld.services");
+  const wanted = names.filter((name) => !isReserved(name) && mayCreate(name));
+  const outcomes = creator.create(wanted, originOf(context as RequestContext, creationMsMax));
   return names.map((name) => {
-    const errorCode = outcomes.get(name);
+    const errorCode = isReserved(name) ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : outcomes.get(name);
     return errorCode === undefined ? failedTopic(ErrorCode.TOPIC_AUTHORIZATION_FAILED, name) : unmade(name, errorCode);
   });
 }

@@ -63,3 +63,11 @@ test("a response ends its connection, and closing ends those that wait", async (
   held.close();
   expect([await text(silent), held.isHeld]).toEqual(["", false]);
 });
+
+test("a refusal ends the waiting connections, and the port stays", async () => {
+  const { client, held, respond } = await hold();
+  const response = text((await client()).end("request"));
+  await expect.poll(() => respond.mock.calls.length).toBe(1);
+  held.refuse("failed");
+  expect([await response, held.isHeld]).toEqual(["failed", true]);
+});

@@ -56,6 +56,11 @@ export class HeldPort implements BoundPlace {
     });
   }
 
+  /** Ends the waiting connections with this response, because the server could not start. */
+  refuse(response: string): void {
+    for (const socket of this.#waiting.keys()) this.#end(socket, response);
+  }
+
   close(): void {
     for (const server of this.#servers.splice(0)) server.close();
     for (const socket of this.#waiting.keys()) socket.destroy();
@@ -95,10 +100,11 @@ export class HeldPort implements BoundPlace {
 
   #onFirstBytes(socket: Socket, first: Buffer): void {
     const response = this.#options.respond(first);
-    if (response === null) {
-      this.#waiting.set(socket, first);
-      return;
-    }
+    if (response === null) this.#waiting.set(socket, first);
+    else this.#end(socket, response);
+  }
+
+  #end(socket: Socket, response: string): void {
     this.#waiting.delete(socket);
     socket.end(response, () => socket.destroy());
   }

@@ -30,15 +30,20 @@ export function dormantResponse(first: Buffer, state: DormantState): string | nu
   if (request === null) return null;
   const [, method, path, headers] = request;
   const page = pageAt(path!, /^host:(.*)/im.exec(headers!)?.[1], state);
-  if (page === null) return null;
+  return page && responseOf(page, state.isDormant, method === "HEAD");
+}
+
+export const failureResponse = (failure: string): string => responseOf(probePage(failure), false, false);
+
+function responseOf(page: ProbePage, isDormant: boolean, isHead: boolean): string {
   return [
     `HTTP/1.1 ${page.status} ${page.status === 200 ? "OK" : "Service Unavailable"}`,
     `content-type: ${page.contentType}`,
     `content-length: ${Buffer.byteLength(page.body)}`,
-    `${dormantHeader}: ${state.isDormant}`,
+    `${dormantHeader}: ${isDormant}`,
     "connection: close",
     "",
-    method === "HEAD" ? "" : page.body,
+    isHead ? "" : page.body,
   ].join("\r\n");
 }
 

@@ -10,7 +10,7 @@ async function hold(options: Partial<DormantOptions> = {}) {
     onDemand: { port: 0, environmentPrefix: "ECHO_" },
     beside: { host, ports: ["usual", 0] },
     settings: [],
-    environment: { OTHER_PORT: "1" },
+    environment: { OTHER_PORT: "1", ECHO_URL: "http://localhost" },
     isSecure: false,
     respond: (first) => dormantResponse(first, { isDormant: true, isSecure: false, failure: null }),
     ...options,

@@ -4,6 +4,9 @@ import { HeldPort, type HeldPortOptions, reachableHosts } from "@blumfeld/host/h
 import type { BesideBroker } from "@blumfeld/service";
 import type { OnDemand } from "./service-row.ts";
 
+/** Variables such as SCHEMA_REGISTRY_URL are meant for clients. No service has a setting with one of these names. */
+const ofClients = ["URL", "URI", "TIMEOUT"];
+
 export interface DormantOptions {
   readonly onDemand: OnDemand;
   readonly beside: Pick<BesideBroker, "host" | "ports">;
@@ -39,7 +42,10 @@ export async function holdPort(options: DormantOptions) {
 /** Null if the user has set anything but one address on loopback. */
 function placeOf(options: DormantOptions, scheme: string): DormantOptions["beside"] | null {
   const { beside, environment, onDemand, settings } = options;
-  if (Object.keys(environment).some((name) => name.startsWith(onDemand.environmentPrefix))) return null;
+  const prefix = onDemand.environmentPrefix;
+  const isSetting = (name: string): boolean =>
+    name.startsWith(prefix) && !ofClients.includes(name.slice(prefix.length));
+  if (Object.keys(environment).some(isSetting)) return null;
   if (settings.length === 0) return beside;
   const [, given, host, port] = /^listeners=(\w+):\/\/(127\.0\.0\.1|localhost):(\d+)$/.exec(settings.join()) ?? [];
   return given === scheme ? { host: host!, ports: [Number(port)] } : null;

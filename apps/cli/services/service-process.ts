@@ -19,7 +19,7 @@ import { colors } from "@blumfeld/terminal/colors";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import type { CliIo } from "@blumfeld/terminal/io";
 import { supervisedVariable } from "../base/supervised.ts";
-import { dormantResponse } from "./dormant-pages.ts";
+import { dormantResponse, failureResponse } from "./dormant-pages.ts";
 import { holdPort } from "./dormant-port.ts";
 import { liveProbe, watchLiveness } from "./liveness.ts";
 import { portOf } from "./role-restarts.ts";
@@ -172,6 +172,7 @@ export class ServiceProcess {
       } catch (error) {
         const delayMs = backoffMs(retryMsMin, retryMsMax, failureCount);
         this.#failure = `${this.row.title} could not start; the log of blum start says why`;
+        this.#held?.refuse(this.ready!.url.startsWith("http:") ? failureResponse(this.#failure) : "");
         this.#logger.error({}, `${errorMessage(error)}; it starts again in ${delayMs} ms`);
         await sleep(systemTimers, delayMs, this.#stop.signal);
       }

@@ -1,6 +1,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { ApiKey } from "@blumfeld/core/protocol";
 import { startCluster } from "@blumfeld/testkit";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { serviceTable } from "./service-table.ts";
@@ -41,4 +42,15 @@ test("anything but the lock in the folder of jobs is work", async () => {
   expect(await work.isIn(placesOf("sql"))).toBe(false);
   mkdirSync(join(folder, "sql", "job"));
   expect(await work.isIn(placesOf("sql"))).toBe(true);
+});
+
+test.each([
+  [{}, ["_schemas", "orders"]],
+  [{ "blumfeld.services": "" }, ["orders"]],
+])("with %j, a client's look creates %j", async (properties, created) => {
+  await using cluster = await startCluster({ properties });
+  const admin = cluster.admin();
+  const topics = [{ name: "_schemas" }, { name: "orders" }];
+  await admin.request({ nodeId: 1 }, ApiKey.Metadata, { topics, allowAutoTopicCreation: true });
+  await expect.poll(async () => (await admin.listTopics()).map(({ name }) => name)).toEqual(created);
 });
