@@ -13,6 +13,7 @@ export const checkSummaries: Readonly<Record<string, string>> = {
   fuzz: "invalid frames and damaged log files",
   hunt: "seeded checks and kill tests on fresh seeds, and the checks that have waited longest",
   "ksql-tables": "random ksqlDB statements with NULLs, tombstones, joins and windows, against SQLite",
+  machines: "the installed packages under Wine, on a disk that ignores case, on arm64, and with pnpm, Yarn and Bun",
   migrations: "real databases get random DDL and DML, and each copy is equal or has a notice",
   mutants: "small changes to a folder that no test notices",
   packages: "the packed packages work with Jest, webpack and vite",

@@ -67,6 +67,27 @@ export const longRuns: readonly LongRun[] = [
     seconds: 240,
   },
   {
+    name: "wine",
+    folders: ["host", "apps/cli", "testing/commands/machines"],
+    full: check("machines wine wine-tests"),
+    slice: check("machines wine"),
+    seconds: 300,
+  },
+  {
+    name: "machines",
+    folders: ["host/disk", "host/system", "tools/package", "testing/commands/machines"],
+    full: check("machines caseless arm64 newest-node pnpm yarn bun"),
+    slice: check("machines caseless newest-node"),
+    seconds: 300,
+  },
+  {
+    name: "executables",
+    folders: ["tools/executable"],
+    full: check("machines executable wine-executable arm64-executable"),
+    slice: check("machines wine-executable"),
+    seconds: 360,
+  },
+  {
     name: "installs",
     folders: ["tools/package", "tools/build"],
     full: check("installs"),

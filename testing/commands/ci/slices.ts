@@ -23,6 +23,12 @@ export const furtherSlices: Readonly<Record<string, readonly Slice[]>> = {
     ["installs-tarballs", 240, check("installs --from tarballs")],
     ["installs-git", 300, check("installs --node 20 --node 22 --from git")],
   ],
+  wine: [["wine-tests", 360, check("machines wine-tests")]],
+  machines: [
+    ["machines-arm64", 420, check("machines arm64")],
+    ["machines-managers", 360, check("machines pnpm yarn bun")],
+  ],
+  executables: [["executables-linux", 360, check("machines executable arm64-executable")]],
   groups: [
     ["groups-assignors", 240, compat(`java-groups kafka-tools-groups ${assignors}`)],
     ["share-and-transactions", 240, compat("share transactions")],
