@@ -16,7 +16,7 @@ export interface FirstTopic {
 }
 
 /** How long a topic waits for enough brokers for its replicas. They usually start at the same time as this one. */
-const brokersMsMax = 120_000;
+const brokersMsMaxDefault = 120_000;
 const requestMsMax = 30_000;
 const retryMs = 250;
 
@@ -25,6 +25,7 @@ export async function createFirstTopics(
   node: MetadataNode,
   topics: readonly FirstTopic[],
   { clock, logger, timers }: { readonly clock: Clock; readonly logger: Logger; readonly timers: Timers },
+  brokersMsMax = brokersMsMaxDefault,
 ): Promise<void> {
   const endMs = clock.monotonicMs() + brokersMsMax;
   for (const { configs = {}, name, partitions = -1, replicationFactor = -1 } of topics) {

@@ -120,7 +120,7 @@ export interface RunningNode {
   troubles(): Trouble[];
   registeredBrokers(): { nodeId: number; endpoints: { host: string; port: number }[] }[];
   close(): Promise<void>;
-  /** Creates those topics that do not exist. Rejects with StartRefused. */
+  /** Creates those topics that do not exist, without waiting for more brokers. Rejects with StartRefused. */
   createTopics(topics: readonly FirstTopic[]): Promise<void>;
 }
 
@@ -217,7 +217,7 @@ async function composeNode(parts: NodeParts, closers: Closers): Promise<Omit<Run
       endpoints: [...endpoints.values()],
     }));
   return {
-    createTopics: (topics) => createFirstTopics(node, topics, ports),
+    createTopics: (topics) => createFirstTopics(node, topics, ports, 0),
     ...address,
     clusterId,
     registeredBrokers,
