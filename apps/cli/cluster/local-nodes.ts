@@ -97,6 +97,8 @@ export async function localNodes(options: LocalClusterOptions): Promise<LocalNod
       options.say(`--set ${name} counts only for a new cluster; change it in each node's file, such as ${fileOf(1)}`);
   const added = present === 0 ? [] : nodes.slice(present);
   for (const { nodeId } of added) await add(options, nodeId, fileOf);
+  // For a new node, this only records its path.
+  for (const node of nodes.slice(present)) followMovedNode(new FileDisk(), node.propertiesFile, node.directory);
   if (present === 0) writeFileSync(join(first, balancedName), "");
   return { nodes, controllerCount, hasGrown: added.length > 0, isBalanced: existsSync(join(first, balancedName)) };
 }
