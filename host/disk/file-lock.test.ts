@@ -14,6 +14,7 @@ beforeEach(() => {
   root = mkdtempSync(join(tmpdir(), "blumfeld-lock-"));
 });
 afterEach(() => {
+  vi.useRealTimers();
   vi.restoreAllMocks();
   rmSync(root, { recursive: true });
 });
@@ -80,7 +81,21 @@ test("a silent holder is dead although another program has its process id", () =
   const place = readFileSync(path, "latin1").split(" ")[2];
   first.release();
   writeFileSync(path, `${process.ppid}  ${place}`);
+  // Until the silence is long, the holder may only be suspended.
+  const minuteAgo = new Date(Date.now() - 60_000);
+  utimesSync(path, minuteAgo, minuteAgo);
+  expect(takeLock(path)).toBeNull();
   expect(takeLock(path, 600_000)).toBeNull();
   utimesSync(path, 1, 1);
   takeLock(path, 600_000)!.release();
+});
+
+test("a holder fails when another process has taken its lock", () => {
+  vi.useFakeTimers();
+  const path = join(root, ".lock");
+  const lock = takeLock(path)!;
+  vi.advanceTimersToNextTimer();
+  writeFileSync(path, `${elsewhere}\n`);
+  expect(() => vi.advanceTimersToNextTimer()).toThrow(`has taken over the lock ${path}`);
+  lock.release();
 });

@@ -31,6 +31,9 @@ const heldHere = new Map<string, () => void>();
 /** One timer serves all of them, so that many locks wake an idle process no more often than one. */
 let signing: NodeJS.Timeout | undefined;
 
+/** How long a holder whose process id is in use may be silent, for example after Ctrl+Z or in a debugger. */
+const suspendedMsMax = 600_000;
+
 interface Holder {
   readonly pid: number;
   readonly start: string;
@@ -113,7 +116,7 @@ function takeByText(path: string, silentMs?: number): DiskLock | null {
     if (writeNew(path, own)) {
       return held(
         path,
-        () => touch(path),
+        () => touch(path, own),
         () => {
           if (readText(path)?.startsWith(own)) unlinkSync(path);
         },
@@ -133,7 +136,12 @@ function signAll(): void {
   for (const sign of heldHere.values()) sign();
 }
 
-function touch(path: string): void {
+/** Throws from the timer if the lock is lost. That ends the process, because two writers would damage the data. */
+function touch(path: string, own: string): void {
+  const text = readText(path) ?? "";
+  const other = text.startsWith(own) ? null : holderOf(text);
+  if (other !== null)
+    throw new Error(`process ${other.pid} has taken over the lock ${path}; stop it before you start this one again`);
   const now = new Date();
   // Errors are ignored here: if the device fails, the next write of records fails too and reports it.
   utimes(path, now, now, () => {});
@@ -172,8 +180,8 @@ function holderOf(text: string): Holder | null {
 }
 
 function isAlive(path: string, { pid, place, sign, start }: Holder, silentMs?: number): boolean {
-  const givesSign = (): boolean =>
-    sign === "none" || (sign === "asked" ? respondsToQuestion : isTouched)(path, silentMs);
+  const givesSign = (withinMs = silentMs): boolean =>
+    sign === "none" || (sign === "asked" ? respondsToQuestion : isTouched)(path, withinMs);
   // If the lock's holder runs in another container, or ran before the machine's last boot, its process id means nothing here.
   if (place !== "" && place !== ownPlace()) return givesSign();
   // `heldHere` has only the locks that this thread holds, by the paths that were given. So the holder is this process if it has the same start time. Otherwise
@@ -187,7 +195,7 @@ function isAlive(path: string, { pid, place, sign, start }: Holder, silentMs?: n
   const startNow = processStart(pid);
   if (start !== "" && startNow !== "") return start === startNow;
   // Only Linux tells the start time. Elsewhere, the id may belong to another program by now.
-  return place === "" || givesSign();
+  return place === "" || givesSign(suspendedMsMax) || givesSign();
 }
 
 /** The process's start time: the 22nd field of /proc/PID/stat. Empty if there is no such file. */
