@@ -31,3 +31,9 @@ test("the examples of a help text follow the shell; its prose and SQL's strings 
   expect(withLocalExamples(help, windows)).toBe(`  blum role "a-*" "*"  the user's roles\n${rest}`);
   expect(withLocalExamples("  blum role 'a'", shellRulesOf("linux"))).toBe("  blum role 'a'");
 });
+
+test("a word that no quotes keep as text in both shells becomes a placeholder", () => {
+  for (const word of ["a$&b", "`|b", "$>b", '$"', 'a"&b', "%PATH%", "!a!", "a\nb"])
+    expect(windows.word(word), word).toBe("NAME");
+  expect(["a&b", "5%", 'a"b'].map(windows.word)).toEqual(['"a&b"', '"5%"', '"a""b"']);
+});

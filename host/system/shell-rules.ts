@@ -24,9 +24,20 @@ const posix: ShellRules = {
 /** PowerShell also takes typographic quotes for quotes. */
 const powerShellString = (text: string): string => `'${text.replace(/['\u2018-\u201b]/g, "$&$&")}'`;
 
+/** Stands for a word that one of the two shells would expand or run, however it is quoted. */
+const placeholder = "NAME";
+
+function windowsWord(word: string): string {
+  // cmd expands %a%, and with delayed expansion !a!, even in quotes. A line break would end the command.
+  if (/%.*%|!.*!|\p{Cc}/su.test(word)) return placeholder;
+  const needsSingleQuotes = /[$`\u201c-\u201e]/.test(word);
+  // cmd does not know single quotes. PowerShell passes a word on to npm's blum.cmd without escaping its double quotes.
+  if (needsSingleQuotes ? /[&|<>^"]/.test(word) : word.includes('"') && /[&|<>^]/.test(word)) return placeholder;
+  return needsSingleQuotes ? powerShellString(word) : cmdWord(word);
+}
+
 const windows: ShellRules = {
-  // No quoting keeps these characters text in both shells. PowerShell wins, as the default of Windows' terminal.
-  word: (word) => (/[$`\u201c-\u201e]/.test(word) ? powerShellString(word) : cmdWord(word)),
+  word: windowsWord,
   setVariables: (variables) => [
     "In PowerShell:",
     ...[...variables].map(([name, value]) => `  $env:${name} = ${powerShellString(value)}`),
