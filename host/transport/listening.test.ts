@@ -124,6 +124,22 @@ describe.skipIf(!addresses.includes("::1"))("127.0.0.1", () => {
     expect(await dial("::1", port)).toBe("ECONNREFUSED");
   });
 
+  test.each(["127.0.0.1", "::1"])("a listener on %s reports a client of ::1 with that address", async (host) => {
+    network = new TcpNetwork({}, undefined, true);
+    const seen: string[] = [];
+    const admit = (address: string): number => {
+      seen.push(address);
+      return 0;
+    };
+    const { close, port } = await network.listen({ host, port: 0, admit }, ({ remoteAddress }) => {
+      seen.push(remoteAddress);
+      return handler;
+    });
+    await network.connect({ host: "::1", port, timeoutMs: 5_000 }, () => handler);
+    await expect.poll(() => seen).toEqual([host, host]);
+    await close();
+  });
+
   test("is bound alone if the port is taken on ::1, but ::1 never stands in for it", async () => {
     const listen = (host: string, port: number) => listenOn({ host, port }, () => net.createServer());
     const { port, servers } = await listen("127.0.0.1", 0);

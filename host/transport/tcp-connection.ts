@@ -84,13 +84,19 @@ export class TcpConnection extends WheelTimer implements Connection, SendQueueOw
   private progressAt = -1;
   private receivedBytes = 0;
 
-  constructor(socket: Socket, host: ConnectionContext, ownFrames: boolean, tls: TlsPeer | null) {
+  constructor(
+    socket: Socket,
+    host: ConnectionContext,
+    ownFrames: boolean,
+    tls: TlsPeer | null,
+    remoteAddress = plainAddress(socket.remoteAddress ?? ""),
+  ) {
     super();
     this.socket = socket;
     this.host = host;
     this.ownFrames = ownFrames;
     this.tls = tls;
-    this.remoteAddress = plainAddress(socket.remoteAddress ?? "");
+    this.remoteAddress = remoteAddress;
     this.remotePort = socket.remotePort ?? 0;
     this.localAddress = plainAddress(socket.localAddress ?? "");
     this.localPort = socket.localPort ?? 0;

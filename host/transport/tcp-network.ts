@@ -47,7 +47,7 @@ export class TcpNetwork implements Network, ConnectionContext {
 
   /**
    * `lookup` resolves host names for listening and connecting. With `bothLoopbacks`, a listener on 127.0.0.1 also
-   * listens on ::1.
+   * listens on ::1, and reports the clients there as 127.0.0.1.
    */
   constructor(limits: Partial<TcpLimits> = {}, lookup: LookupFunction = systemLookup, bothLoopbacks = false) {
     this.bothLoopbacks = bothLoopbacks;
@@ -71,11 +71,14 @@ export class TcpNetwork implements Network, ConnectionContext {
     accept: (connection: Connection) => ConnectionHandler,
   ): Promise<NetworkListener> {
     const begin = this.beginOf(options, accept);
+    const hasImplicitAddress = this.bothLoopbacks && options.host === "127.0.0.1";
     const serverOf = (): net.Server => {
       const server = net.createServer({ pauseOnConnect: true, noDelay: true, keepAlive: true });
       return server.once("listening", () => {
         onAccepted(server, (accepted) => {
-          const address = plainAddress(accepted.remoteAddress);
+          // Otherwise a client could avoid the ACLs and limits for 127.0.0.1 by connecting to ::1.
+          const isImplicit = hasImplicitAddress && accepted.remoteAddress.includes(":");
+          const address = isImplicit ? options.host : plainAddress(accepted.remoteAddress);
           const delayMs = address === "" ? -1 : (options.admit?.(address) ?? 0);
           if (delayMs < 0) return accepted.close();
           if (delayMs === 0) return begin(accepted, address);
@@ -97,12 +100,13 @@ export class TcpNetwork implements Network, ConnectionContext {
     options: ListenOptions,
     accept: (connection: Connection) => ConnectionHandler,
   ): (accepted: Accepted, address: string) => void {
-    if (options.tls === undefined) return (accepted) => this.open((onread) => accepted.toSocket(onread), null, accept);
+    if (options.tls === undefined)
+      return (accepted, address) => this.open((onread) => accepted.toSocket(onread), null, accept, address);
     const acceptor = new TlsAcceptor(options.tls, this.limits.handshakeMsMax);
     return (accepted, address) =>
       acceptor.accept(
         accepted.toSocket(),
-        (secured) => this.open((onread) => decryptInto(secured, onread), peerOf(secured), accept),
+        (secured) => this.open((onread) => decryptInto(secured, onread), peerOf(secured), accept, address),
         (reason) => {
           options.dismissed?.(address);
           options.unsecured?.(address, reason);
@@ -118,10 +122,11 @@ export class TcpNetwork implements Network, ConnectionContext {
     socketOf: (onread: net.OnReadOpts) => Socket,
     peer: TlsPeer | null,
     handlerOf: (connection: Connection) => ConnectionHandler,
+    address: string,
   ): void {
     let connection: TcpConnection | null = null;
     const socket = socketOf(this.onReadOf(() => connection));
-    connection = this.add(socket, false, handlerOf, peer);
+    connection = this.add(socket, false, handlerOf, peer, address);
     socket.resume();
   }
 
@@ -137,8 +142,9 @@ export class TcpNetwork implements Network, ConnectionContext {
     ownFrames: boolean,
     handlerOf: (connection: Connection) => ConnectionHandler,
     peer: TlsPeer | null,
+    address?: string,
   ): TcpConnection {
-    const connection = new TcpConnection(socket, this, ownFrames, peer);
+    const connection = new TcpConnection(socket, this, ownFrames, peer, address);
     this.connections.add(connection);
     processBudget.socketOpened();
     connection.begin(handlerOf(connection));
