@@ -7,6 +7,7 @@ import { newMetadata, type Properties, TableProblem } from "@blumfeld/iceberg/fo
 import { expect, test } from "vitest";
 import { CatalogLab, schema } from "../test-support/catalog-lab.ts";
 import { Parts } from "../test-support/parts.ts";
+import type { TableEntry } from "./state.ts";
 import { type MetadataFile, Warehouse } from "./warehouse.ts";
 
 const uuid = "f79c3e09-677c-4bbd-a479-3f349cb785e7";
@@ -106,4 +107,13 @@ test("metadata above the limit is refused before it is written", async () => {
   await expect(warehouse.write(longer, null)).rejects.toThrow(TableProblem);
   await warehouse.write(metadata, null);
   expect(parts.files.size).toBe(1);
+});
+
+test.each(["t", "shop/eu/t"])("the table in the folder %s is found in a moved warehouse", async (folder) => {
+  const { parts, warehouse } = await open();
+  const location = `file:///old/tables/${folder}`;
+  const entry = { location, "metadata-location": `${location}/metadata/1.json` } as TableEntry;
+  expect(await warehouse.movedLocationOf(entry)).toBeNull();
+  parts.files.set(`file:///lake/${folder}/metadata/1.json`, Buffer.from("{}"));
+  expect(await warehouse.movedLocationOf(entry)).toBe(`file:///lake/${folder}`);
 });

@@ -116,16 +116,28 @@ export class Warehouse {
     const former = localPath(location);
     if (this.folder === null || former === null || isRegistered || this.contains(location)) return null;
     if (!file.startsWith(`${location}/`)) return null;
-    const moved = this.folder + location.slice(location.lastIndexOf("/"));
-    try {
-      await this.files.read(moved + file.slice(location.length), { start: 0, end: 1 });
-    } catch (error) {
-      if (error instanceof FileMissing) return null;
-      throw error;
-    }
+    const moved = await this.#findByEnding(location, file.slice(location.length));
+    if (moved === null) return null;
     // A link may lead to the same folder. One that cannot be entered, such as another user's, is not the same.
     const real = await realPath(former).catch(() => null);
     return real === (await realPath(localPath(moved)!)) ? null : moved;
+  }
+
+  /** The warehouse's former path is not stored, so each ending of the location is tried, the longest first. */
+  async #findByEnding(location: string, metadataFile: string): Promise<string | null> {
+    // Neither the scheme nor a drive can be the name of a folder.
+    const names = location.replace(/^(?:file:)?\/*(?:[a-z]:\/)?/i, "").split("/");
+    for (const index of names.keys()) {
+      const candidate = [this.folder, ...names.slice(index)].join("/");
+      if (!this.contains(candidate)) continue;
+      try {
+        await this.files.read(candidate + metadataFile, { start: 0, end: 1 });
+        return candidate;
+      } catch (error) {
+        if (!(error instanceof FileMissing)) throw error;
+      }
+    }
+    return null;
   }
 
   sizeOf(location: string): Promise<number | null> {
