@@ -33,6 +33,7 @@ import { directoryIdentity } from "./directory-identity.ts";
 import { isPageCacheBusy, isPageCacheCongested } from "./dirty-pages.ts";
 import { diskFailure } from "./disk-failure.ts";
 import { lockHolder, takeLock } from "./file-lock.ts";
+import { restrictAccessList } from "./private-files.ts";
 import { removePatiently, removePatientlyAsync, renamePatiently, renamePatientlyAsync } from "./refused-rename.ts";
 import { syncDirectory, syncDirectoryAsync } from "./sync-directory.ts";
 import { type OpenMode, SystemFile } from "./system-file.ts";
@@ -104,6 +105,7 @@ export class FileDisk implements Disk {
 
   makePrivate(path: string): void {
     attempt(path, "change the permissions of", () => chmodSync(path, 0o700));
+    restrictAccessList(path);
   }
 
   removeFile(path: string): void {

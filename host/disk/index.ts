@@ -2,6 +2,8 @@
 export { awaitLock } from "./await-lock.ts";
 export { brokerDisk, descriptorCountMaxDefault, FileDisk, type FileDiskOptions } from "./file-disk.ts";
 export { MemoryDisk, type MemoryDiskOptions } from "./memory-disk.ts";
+export { movedProjectProblem, recordedFolderVariable, recordFolderPath } from "./moved-project.ts";
+export { makePrivateFolder, restrictAccessList, writePrivateFile } from "./private-files.ts";
 export { realPath } from "./real-path.ts";
 export { renameFile, renameFileAsync } from "./refused-rename.ts";
 export { fileRulesIn, hasExactName } from "./spelling.ts";

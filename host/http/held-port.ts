@@ -3,11 +3,11 @@
 import type { Server, Socket } from "node:net";
 import { createServer } from "node:net";
 import { type Accepted, onAccepted } from "../transport/accepted.ts";
-import { listenOn } from "../transport/listening.ts";
+import { type ListenPlace, listenOn } from "../transport/listening.ts";
 import type { BoundPlace } from "./http-server.ts";
 import type { PortChannel, PortMessage } from "./port-channel.ts";
 
-export interface HeldPortOptions extends BoundPlace {
+export interface HeldPortOptions extends BoundPlace, Pick<ListenPlace, "isExact"> {
   /**
    * Gets the first bytes of each connection. Returns the whole response, or null if the connection has to wait for the
    * server. A connection that sends nothing causes no call.

@@ -11,11 +11,10 @@ import {
   realpathSync,
   rmSync,
   statSync,
-  writeFileSync,
 } from "node:fs";
 import { dirname } from "node:path";
 import { mebibyte } from "@blumfeld/core/base";
-import { FileDisk } from "../disk/index.ts";
+import { FileDisk, writePrivateFile } from "../disk/index.ts";
 import { renameFile } from "../disk/refused-rename.ts";
 
 /** The largest file that is read. No key file is larger than this. */
@@ -40,7 +39,7 @@ export function readSecretFile(path: string): string {
 export function createSecretFile(path: string, text: string): void {
   const draft = `${path}.${process.pid}.tmp`;
   try {
-    writeFileSync(draft, text, { mode: 0o600, flush: true });
+    writePrivateFile(draft, text, { flush: true });
     linkSync(draft, path);
     new FileDisk().syncDirectory(dirname(path));
   } catch (error) {
@@ -60,7 +59,7 @@ export function replaceSecretFile(path: string, text: string): void {
   const { gid, mode, uid } = statSync(isNew ? dirname(file) : file);
   const draft = `${file}.${process.pid}.tmp`;
   try {
-    writeFileSync(draft, text, { mode: 0o600, flush: true });
+    writePrivateFile(draft, text, { flush: true });
     if (process.getuid?.() === 0) chownSync(draft, uid, gid);
     if (!isNew) chmodSync(draft, mode);
     renameFile(draft, file);

@@ -1,6 +1,7 @@
 // Finds the secrets' key file that `blum start` gives to its services, beside the broker's data.
-import { chownSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { chownSync, existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
+import { makePrivateFolder } from "../disk/index.ts";
 
 /** Null if none of these data directories is on this machine and belongs to the cluster. The file may not exist yet. */
 export function servicesKeyFile(directories: readonly { readonly path: string }[], id: string): string | null {
@@ -21,7 +22,7 @@ export function createServicesFolder(folder: string): void {
   if (existsSync(folder)) return;
   const root = dirname(folder);
   const ignored = join(root, ".gitignore");
-  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  makePrivateFolder(folder);
   writeFileSync(ignored, "*\n");
   const { gid, uid } = statSync(root.replace(/-services$/, ""));
   if (process.getuid?.() === 0) for (const path of [root, folder, ignored]) chownSync(path, uid, gid);

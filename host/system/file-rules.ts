@@ -15,6 +15,8 @@ export interface FileRules {
   readonly syncNeedsWriteAccess: boolean;
   /** The error codes which mean that directories cannot be synced here. */
   readonly noDirectorySyncCodes: readonly string[];
+  /** Whether a mode such as 0600 keeps other users out. */
+  readonly hasModes: boolean;
   /** Null if opening a file cannot lock it. */
   readonly openLock: OpenLock | null;
 }
@@ -34,6 +36,7 @@ const linux: FileRules = {
   misreadCharacters: /^\.\.?$/g,
   pinsOpenFiles: false,
   syncNeedsWriteAccess: false,
+  hasModes: true,
   // These come from some network and FUSE file systems, and from the shared folders of virtual machines.
   noDirectorySyncCodes: ["EINVAL", "ENOTSUP", "ENOSYS"],
   openLock: null,
@@ -55,6 +58,7 @@ const windows: FileRules = {
   misreadCharacters: /^(?=(?:con|prn|aux|nul|(?:com|lpt)[\d¹²³]) *(?:\.|$)).|[. ]$|(?<=^[^=]{1,6})~(?=\d)/gi,
   pinsOpenFiles: true,
   syncNeedsWriteAccess: true,
+  hasModes: false,
   // No directory is open for writing (EPERM), and network drives refuse directories (EISDIR).
   noDirectorySyncCodes: [...linux.noDirectorySyncCodes, "EPERM", "EISDIR"],
   // The flag is libuv's UV_FS_O_EXLOCK, which shares the file with nobody.

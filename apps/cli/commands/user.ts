@@ -2,8 +2,9 @@
 // of the machine could see.
 
 import { isUtf8 } from "node:buffer";
-import { rmSync, writeFileSync } from "node:fs";
+import { rmSync } from "node:fs";
 import type { ScramPassword } from "@blumfeld/client";
+import { writePrivateFile } from "@blumfeld/host/disk";
 import {
   bootstrapOf,
   type ConnectionFlags,
@@ -104,7 +105,7 @@ async function set(io: CliIo, name: string, flags: SetFlags): Promise<void> {
 function writeLoginFile(io: CliIo, flags: ConnectionFlags, path: string, login: Login): void {
   const text = loginFileText(bootstrapOf(io, flags), securityPropertiesOf(io, flags), login);
   try {
-    writeFileSync(path, text, { mode: 0o600, flag: "wx" });
+    writePrivateFile(path, text, { flag: "wx" });
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     throw new CliFailure(

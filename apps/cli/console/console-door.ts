@@ -41,12 +41,12 @@ export async function openConsoleDoor(
   const answer = async (port: number): Promise<void> => {
     const [{ ServiceProcess }] = await Promise.all([import("../services/service-process.ts"), beside?.whenStarted()]);
     const row = serviceTable.find(({ name }) => name === "console")!;
-    const own = [`listeners=${schemeOf(surroundings)}://${host}:${port}`, `blumfeld.idle.end.ms=${idleEndMs}`];
     started = new ServiceProcess(row, {
       // The console's address was already printed when the broker was ready, so print nothing more when the console's
       // process starts.
       io: Object.create(io, { out: { value: () => {} } }),
-      flags: { logLevel: flags.logLevel, set: [...own.map((one) => consolePrefix + one), ...settings] },
+      flags: { logLevel: flags.logLevel, set: [`${consolePrefix}blumfeld.idle.end.ms=${idleEndMs}`, ...settings] },
+      place: { host, ports: [port] },
       neighbours: () => beside?.neighboursOf(row) ?? {},
       onFinished() {
         started = null;

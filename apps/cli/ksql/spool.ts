@@ -1,6 +1,7 @@
 // SPOOL: copies statements and their results into a file.
-import { appendFileSync, writeFileSync } from "node:fs";
+import { appendFileSync } from "node:fs";
 import { stripVTControlCharacters } from "node:util";
+import { writePrivateFile } from "@blumfeld/host/disk";
 import type { CliIo } from "@blumfeld/terminal/io";
 
 export class Spool {
@@ -10,7 +11,7 @@ export class Spool {
 
   /** Empties the file. Only the user may read a new one, because statements may have passwords. */
   constructor(io: CliIo, path: string) {
-    writeFileSync(path, "", { mode: 0o600 });
+    writePrivateFile(path, "");
     this.path = path;
     const copying = (print: (text: string) => void) => (text: string) => {
       print(text);

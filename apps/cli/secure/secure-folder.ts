@@ -2,14 +2,14 @@
 // user. Passwords are only in these files, which only their owner can read.
 
 import { randomBytes } from "node:crypto";
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import { type Acl, aclOperations, aclResourceTypes } from "@blumfeld/client";
 import type { Logger } from "@blumfeld/core/base";
 import { formatProperties, parseProperties } from "@blumfeld/core/model/settings";
 import { parseJaas, scramLoginModule, serviceResources } from "@blumfeld/core/security";
-import { renameFile } from "@blumfeld/host/disk";
+import { makePrivateFolder, renameFile, writePrivateFile } from "@blumfeld/host/disk";
 import { systemClock, systemTimers } from "@blumfeld/host/process";
 import { replaceSecretFile } from "@blumfeld/host/security";
 import { protectingEntries } from "@blumfeld/operations/access/protection";
@@ -62,7 +62,7 @@ export async function openSecureFolder(path: string, node: SecureNode, nowMs: nu
       `the data directory was created without --secure: ${path} does not exist`,
       "choose a new directory with --data, or configure listeners and users as in docs/security.md",
     );
-  mkdirSync(path, { recursive: true, mode: 0o700 });
+  makePrivateFolder(path);
   // The folder is often inside a program's repository. `git add .` must not add keys and passwords.
   writeFileSync(join(path, ".gitignore"), "*\n");
   let bootstrap = `${node.host}:${node.port}`;
@@ -242,7 +242,7 @@ function readAuthority(path: string): PemPair {
 }
 
 function writeSecret(path: string, name: string, text: string): void {
-  writeFileSync(join(path, name), text, { mode: 0o600 });
+  writePrivateFile(join(path, name), text);
 }
 
 /** The secret of delegation tokens, with which the services act for the owners of connectors and jobs. */

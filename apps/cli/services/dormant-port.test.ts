@@ -43,3 +43,8 @@ test.each([
 ])("only the service can check %o", async (options) => {
   expect(await hold(options)).toBeNull();
 });
+
+test("a named 127.0.0.1 is not reachable at ::1", async () => {
+  const { held } = (await hold({ settings: [`listeners=http://${host}:0`] }))!;
+  expect(await isDormant(`http://[::1]:${held.port}`)).toBe(false);
+});

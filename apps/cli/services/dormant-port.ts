@@ -28,8 +28,9 @@ export async function holdPort(options: DormantOptions) {
   const place = placeOf(options, scheme);
   if (place === null) return null;
   const ports = place.ports.map((port) => (port === "usual" ? usualPort : port));
+  const isExact = options.settings.length > 0;
   for (const port of ports) {
-    const held = await HeldPort.open({ host: place.host, port, respond }).catch(() => null);
+    const held = await HeldPort.open({ host: place.host, port, isExact, respond }).catch(() => null);
     if (held === null) continue;
     const { local, remote } = reachableHosts(held.host);
     const urlWith = (host: string): string => `${scheme}://${formatHostAndPort(host, held.port)}`;

@@ -2,6 +2,7 @@
 // exponential backoff. Its log lines go to the broker's log.
 import { join } from "node:path";
 import { backoffMs, errorMessage, type Logger, sleep, version, within } from "@blumfeld/core/base";
+import { recordedFolderVariable } from "@blumfeld/host/disk";
 import type { HeldPort } from "@blumfeld/host/http";
 import { createProcessLogger } from "@blumfeld/host/logging";
 import {
@@ -56,6 +57,8 @@ export type ReadyService = Pick<RunningService, "url" | "remoteUrls" | "usualPor
 export interface ProcessParts {
   readonly io: CliIo;
   readonly flags: ServiceFlags;
+  /** Where the service listens, if the command has chosen that already. */
+  readonly place?: Pick<BesideBroker, "host" | "ports">;
   /** Returns the settings by which the service finds the other services now. */
   neighbours(): Readonly<Record<string, string>>;
   /** Called when the service has its first address, or another one after a restart. */
@@ -227,6 +230,7 @@ export class ServiceProcess {
       environment: {
         [supervisedVariable]: "1",
         [besideVariable]: JSON.stringify(beside),
+        ...(folder === null ? {} : { [recordedFolderVariable]: folder }),
         // With this, the services trust each other's certificates.
         ...(secureDirectory === null ? {} : { NODE_EXTRA_CA_CERTS: `${secureDirectory}/ca.pem` }),
       },
@@ -277,6 +281,7 @@ export class ServiceProcess {
     return {
       host: servicesHost ?? (isKeptLocal ? "127.0.0.1" : host),
       ports: [...(this.ready === null ? first : [portOf(this.ready.url)]), 0],
+      ...this.#parts.place,
       nodeId,
       lockFile: folder === null ? null : join(folder, `${row.name}.lock`),
       defaults: {

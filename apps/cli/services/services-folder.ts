@@ -1,8 +1,9 @@
 // The folder in which the services of `blum start` keep what is not in Kafka: the state of SQL jobs, their locks, and
 // the ports that they had. It lies beside the broker's data and not in it, because Apache Kafka refuses a data
 // directory with other folders. Only its owner may read it.
-import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
+import { makePrivateFolder, recordFolderPath } from "@blumfeld/host/disk";
 
 export interface ServicesFolder {
   /** The folder of this cluster's services. */
@@ -21,9 +22,10 @@ export function openServicesFolder(dataDirectory: string, clusterId: string): Se
   const root = `${data}-services`;
   const path = join(root, encodeURIComponent(clusterId));
   const isNew = !existsSync(path);
-  mkdirSync(path, { recursive: true, mode: 0o700 });
+  makePrivateFolder(path);
   // The folder is often inside a program's repository. `git add .` must not add the passwords of jobs.
   writeFileSync(join(root, ".gitignore"), "*\n");
+  recordFolderPath(path);
   const warnings = (isNew ? readdirSync(root) : [])
     .filter((name) => hasJobs(join(root, name, "sql")))
     .map(

@@ -1,9 +1,9 @@
 // The statements that were typed at the prompt. They are kept in a file, one on each line, the newest first.
 
 import { randomUUID } from "node:crypto";
-import { mkdirSync, readFileSync, realpathSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, realpathSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { renameFile } from "@blumfeld/host/disk";
+import { renameFile, writePrivateFile } from "@blumfeld/host/disk";
 import { profilePath } from "@blumfeld/terminal/connection/profile-file";
 import type { CliIo } from "@blumfeld/terminal/io";
 
@@ -76,7 +76,7 @@ function replaceFile(path: string, text: string): void {
   const target = found === undefined ? path : realpathSync(path);
   const temporary = `${target}.${randomUUID()}`;
   try {
-    writeFileSync(temporary, text, { mode: 0o600, flag: "wx", flush: true });
+    writePrivateFile(temporary, text, { flag: "wx", flush: true });
     renameFile(temporary, target);
   } finally {
     rmSync(temporary, { force: true });

@@ -3,7 +3,7 @@
 import { mkdir, open } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { counted } from "@blumfeld/core/base";
-import { syncDirectoryAsync } from "@blumfeld/host/disk";
+import { restrictAccessList, syncDirectoryAsync } from "@blumfeld/host/disk";
 import { fittedName, nameBytesMax } from "@blumfeld/host/system";
 import { Cluster, isSelected, someNames } from "@blumfeld/standby/base";
 import { serviceTopicsIn, stopOldServices } from "@blumfeld/standby/role";
@@ -100,6 +100,7 @@ async function keepRecords(parts: FollowerParts, { name, ranges }: ReversedTopic
   const ending = `-${new Date().toISOString().replace(/[-:.]/g, "")}.jsonl`;
   const path = join(folder, fittedName(name, nameBytesMax - ending.length) + ending);
   const file = await open(path, "wx", 0o600);
+  restrictAccessList(path);
   let recordCount = 0;
   try {
     for await (const messages of onlyInOld(parts, ranges)) {

@@ -1,8 +1,8 @@
 // Reads and writes the profiles: named clusters with their addresses and logins. The file may contain passwords, so only its owner may read it. Prints nothing.
 
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { renameFile } from "@blumfeld/host/disk";
+import { renameFile, writePrivateFile } from "@blumfeld/host/disk";
 import { CliFailure } from "../failure.ts";
 import { exitCode } from "../io.ts";
 
@@ -65,7 +65,7 @@ export function writeProfiles(environment: Environment, profiles: Profiles): voi
     throw new CliFailure("profiles cannot be stored: neither HOME nor XDG_CONFIG_HOME is set", "set one of them");
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
   const next = `${path}.${process.pid}`;
-  writeFileSync(next, `${JSON.stringify(profiles, null, 2)}\n`, { mode: 0o600 });
+  writePrivateFile(next, `${JSON.stringify(profiles, null, 2)}\n`);
   renameFile(next, path);
 }
 

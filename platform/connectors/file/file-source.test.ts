@@ -1,7 +1,8 @@
 // Tests up to when the file source says that it is complete.
-import { appendFileSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { appendFileSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { recordedFolderVariable, recordFolderPath } from "@blumfeld/host/disk";
 import { startSource } from "@blumfeld/testing/support/connect/connector-lab.ts";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { fileStreamSource } from "./file-source.ts";
@@ -42,4 +43,27 @@ test.each([
   await using source = await startSource(fileStreamSource, { file, topic: "lines" });
   await source.task.poll();
   expect(source.task.isEndHidden).toBe(expected);
+});
+
+test("a missing file is awaited, unless its folder was moved", async () => {
+  const root = mkdtempSync(join(tmpdir(), "moved-project-"));
+  onTestFinished(() => {
+    vi.unstubAllEnvs();
+    rmSync(root, { recursive: true });
+  });
+  mkdirSync(join(root, "old", "data"), { recursive: true });
+  recordFolderPath(join(root, "old", "data"));
+  renameSync(join(root, "old"), join(root, "new"));
+  recordFolderPath(join(root, "new", "data"));
+  vi.stubEnv(recordedFolderVariable, join(root, "new", "data"));
+  const poll = async (file: string, position: number) => {
+    const stored = [{ partition: { filename: file }, offset: { position } }];
+    await using source = await startSource(fileStreamSource, { file, topic: "lines" }, stored);
+    return await source.task.poll();
+  };
+  const former = join(root, "old", "log");
+  const other = join(root, "other", "log");
+  await expect(poll(former, 0)).rejects.toThrow(former);
+  await expect(poll(other, 2)).rejects.toThrow(other);
+  expect(await Promise.all([poll(other, 0), poll(join(root, "log"), 2)])).toEqual([[], []]);
 });

@@ -1,7 +1,8 @@
 // FileStreamSource: each line of a file becomes a record. The file may grow; a line is sent when its end has been written.
 
-import type { Stats } from "node:fs";
+import { existsSync, type Stats } from "node:fs";
 import { type FileHandle, open, stat } from "node:fs/promises";
+import { dirname } from "node:path";
 import {
   defineSource,
   pluginSetting,
@@ -13,6 +14,7 @@ import {
 } from "@blumfeld/connect";
 import { mebibyte, sleep } from "@blumfeld/core/base";
 import { atLeast, high, int, low, required, string } from "@blumfeld/core/settings";
+import { movedProjectProblem } from "@blumfeld/host/disk";
 import { systemTimers } from "@blumfeld/host/process";
 import { FileStart } from "./file-start.ts";
 import { LineReader } from "./lines.ts";
@@ -69,6 +71,7 @@ class FileSourceTask implements SourceTask {
   #storedChecksum: number | null = null;
   /** Whether the last read was at the end of the file. */
   #isAtEnd = false;
+  #hasWarned = false;
   /** A buffer that the next read can use. Null if the last read has put bytes into its buffer, which must then stay unchanged. */
   #memory: Buffer | null = null;
   #readBytes = readBytesMin;
@@ -133,7 +136,7 @@ class FileSourceTask implements SourceTask {
       const where = `${this.#partition.filename ?? "standard input"} at byte ${lines.readPosition - lines.restBytes}`;
       throw new Error(`a line of ${where} is longer than ${lineBytesMax} bytes; split it, or skip it by its offset`);
     }
-    this.#file ??= await this.#open();
+    this.#file ??= await this.#open(lines.readPosition);
     if (this.#file === null) return false;
     const name = this.#partition.filename;
     const beganMs = Date.now();
@@ -212,7 +215,7 @@ class FileSourceTask implements SourceTask {
     await file.close();
   }
 
-  async #open(): Promise<FileHandle | null> {
+  async #open(position: number): Promise<FileHandle | null> {
     const { connector, logger } = this.#context;
     const file = this.#partition.filename;
     try {
@@ -225,7 +228,15 @@ class FileSourceTask implements SourceTask {
       return await open(path);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
-      logger.debug({ connector, file }, "the file does not exist yet");
+      const problem = file === undefined ? null : movedProjectProblem(file);
+      if (problem !== null) throw new Error(problem);
+      // A rotated file comes back, but rotation does not remove its folder.
+      if (file !== undefined && position > 0 && !existsSync(dirname(file)))
+        throw new Error(
+          `${file} was read up to byte ${position}, but its folder no longer exists; restore it, or set 'file' to the new path`,
+        );
+      if (!this.#hasWarned) logger.warn({ connector, file }, "the file does not exist yet");
+      this.#hasWarned = true;
       return null;
     }
   }

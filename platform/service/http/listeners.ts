@@ -21,7 +21,7 @@ export interface Listener {
   readonly name: string;
   readonly host: string;
   readonly port: number;
-  /** Whether 127.0.0.1 means only that address, because another listener may have ::1 at the same port. */
+  /** Whether 127.0.0.1 means only that address, because the user has named it. */
   readonly isExact?: boolean;
   readonly tls: (() => TlsMaterial) | null;
 }
@@ -96,7 +96,7 @@ export function listenersFrom(
         name: scheme === "http" ? protocol.plain : protocol.secure,
         host: parsed.host,
         port: parsed.port,
-        isExact: texts.length > 1,
+        isExact: texts === given,
         tls: source && (() => source.now()),
       });
   }

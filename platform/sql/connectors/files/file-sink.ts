@@ -2,10 +2,11 @@
 // row, so readers see each row exactly once. A file of lines may grow over several checkpoints. After a failure, it is cut to the length that it had at the
 // last checkpoint.
 
+import { existsSync } from "node:fs";
 import { type FileHandle, mkdir, open, readdir, rm, writeFile } from "node:fs/promises";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { OneAtATimeUntilFailure, sum } from "@blumfeld/core/base";
-import { hasExactName, renameFileAsync, syncDirectoryAsync } from "@blumfeld/host/disk";
+import { hasExactName, movedProjectProblem, renameFileAsync, syncDirectoryAsync } from "@blumfeld/host/disk";
 import { fileRulesOf } from "@blumfeld/host/system";
 import { SqlError } from "../../errors.ts";
 import { endOfInput, type RowKind } from "../../operators/index.ts";
@@ -70,6 +71,8 @@ interface OpenFile<Each> {
 
 /** All paths are relative to the table's folder. */
 interface PreparedFiles {
+  /** The table's folder itself. Earlier releases did not store it. */
+  readonly path?: string;
   /** The number that the next new file gets in its name. */
   readonly number: number;
   /** Complete files that still have their hidden names. */
@@ -147,8 +150,13 @@ export class FileSink<Each extends FileRecord = Uint8Array> implements Sink {
 
   async open(prepared: Uint8Array | null): Promise<void> {
     const { path } = this.#table;
-    await this.#makeFolder(path);
     const state = prepared === null ? null : (JSON.parse(Buffer.from(prepared).toString()) as PreparedFiles);
+    const problem = movedProjectProblem(await this.#checked(path));
+    if (problem !== null) throw new SqlError("run", problem);
+    // A reader may take the table's folder away. If its parent is gone too, the project was moved or is not mounted.
+    if (state !== null && (state.path ?? path) === path && !existsSync(dirname(path)))
+      throw new SqlError("run", `the job's folder ${path} no longer exists; restore it, or change the table's 'path'`);
+    await this.#makeFolder(path);
     this.#number = state?.number ?? 0;
     this.#complete = state?.complete.map((file) => join(path, file)) ?? [];
     this.#pending = new Map(state?.pending);
@@ -237,6 +245,7 @@ export class FileSink<Each extends FileRecord = Uint8Array> implements Sink {
     if (isEnding && this.#writing.overwrites !== undefined) this.#replaced ??= await this.#oldFiles();
     await this.#syncFolders();
     const state: PreparedFiles = {
+      path,
       number: this.#number,
       complete: this.#complete.map((file) => relative(path, file)),
       growing: [...this.#files.values()].map(({ bytes, folder, path: file, sinceMs }) => ({
