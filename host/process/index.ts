@@ -1,7 +1,6 @@
 export * from "./background.ts";
 export * from "./child-process.ts";
 export { compiledPath, loadCompiled, loadStored, storeCompiled } from "./compiled-bundle.ts";
-export { Doorbell, type DoorbellOptions } from "./doorbell.ts";
 export * from "./foreground.ts";
 export { type Heap, holdYoungGeneration, limitHeapGrowth, shrinkHeapWhenIdle, systemHeap } from "./heap.ts";
 export { installedFile, pathBesideBundle } from "./installed-file.ts";

@@ -34,15 +34,15 @@ const installedTools = () => ({
   hasMaven: spawnSync("mvn --version", { shell: true }).status === 0,
 });
 
-/** A target that the flags name is never left out: its build fails instead. */
+/** A target that the flags name is never omitted: its build fails instead. */
 export function planOf(flags: ReleaseFlags, { canSign, hasMaven } = installedTools()): Plan {
-  const omissions = hasMaven ? [] : ["The Maven files were left out: install Java 17 and Maven."];
+  const omissions = hasMaven ? [] : ["The Maven files were omitted: install Java 17 and Maven."];
   if (canSign || flags.target !== undefined || flags.executables !== undefined)
     return { targets: parseTargets(flags.target ?? targets), hasMaven, omissions };
   return {
     targets: targets.filter((target) => machineOf(target).platform !== "darwin"),
     hasMaven,
-    omissions: [...omissions, `macOS was left out, because ${signerMissing}.`],
+    omissions: [...omissions, `macOS was omitted, because ${signerMissing}.`],
   };
 }
 

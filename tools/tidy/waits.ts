@@ -53,8 +53,7 @@ export const waitRules: readonly Rule[] = [
     message: "V8's flags and Node's private parts need a measured gain and a decision record (docs/decisions/0033)",
     exceptions: {
       "host/process/heap.ts": "decisions 0024 and 0033",
-      "host/transport/accepted.ts": "decision 0033",
-      "host/transport/file-sender.ts": "decision 0010",
+      "host/transport/private-handle.ts": "decisions 0010 and 0033",
     },
   },
 ];

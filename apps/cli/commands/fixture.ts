@@ -3,8 +3,8 @@
 import { type CliIo, exitCode } from "@blumfeld/terminal/io";
 import { Command } from "commander";
 import { onStopRequest } from "../base/stop-request.ts";
-import { type Addresses, testVariables } from "../fixture/fixture-environment.ts";
-import { type ClusterFlags, startTemporaryCluster, withClusterOptions } from "../fixture/temporary-cluster.ts";
+import { type Addresses, testVariables } from "../temporary/fixture-environment.ts";
+import { type ClusterFlags, startTemporaryCluster, withClusterOptions } from "../temporary/temporary-cluster.ts";
 
 const examples = `
 When the cluster is ready, the command prints one line of JSON with its addresses. Nothing is kept after it.
@@ -31,7 +31,7 @@ async function run(io: CliIo, flags: ClusterFlags & { readonly with?: string }):
     process.stdin.on("end", resolve).on("error", resolve).resume();
   });
   if (flags.with !== undefined) {
-    const { runWithServices } = await import("../fixture/with-services.ts");
+    const { runWithServices } = await import("../temporary/with-services.ts");
     io.exit(await runWithServices(io, { ...flags, with: flags.with }, stopped, announce));
   }
   const { bootstrap, clusterId } = await startTemporaryCluster(flags);

@@ -4,7 +4,7 @@ import { ArgumentsRefused } from "@blumfeld/host/system";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import type { CliIo } from "@blumfeld/terminal/io";
 import { Command } from "commander";
-import { type ClusterFlags, startTemporaryCluster, withClusterOptions } from "../fixture/temporary-cluster.ts";
+import { type ClusterFlags, startTemporaryCluster, withClusterOptions } from "../temporary/temporary-cluster.ts";
 
 const examples = `
 The command finds the cluster in BOOTSTRAP_SERVERS and KAFKA_BOOTSTRAP_SERVERS, and every \`blum\` command in it

@@ -1,6 +1,6 @@
 // The web console of `blum start`. Its port is open at once, but its process starts only when a browser first connects, and ends when nobody has used it for a
 // while. So a console that nobody uses costs nothing.
-import { Doorbell } from "@blumfeld/host/process";
+import { Doorbell } from "@blumfeld/host/transport";
 import type { CliIo } from "@blumfeld/terminal/io";
 import type { ServiceFlags, ServiceProcess } from "../services/service-process.ts";
 import type { ServiceProcesses } from "../services/service-processes.ts";

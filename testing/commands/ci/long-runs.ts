@@ -62,7 +62,7 @@ export const longRuns: readonly LongRun[] = [
   },
   {
     name: "fixtures",
-    folders: ["apps/fixtures", "apps/cli/fixture", "tools/fixtures", "tools/executable"],
+    folders: ["apps/fixtures", "apps/cli/temporary", "tools/fixtures", "tools/executable"],
     full: check("fixtures"),
     seconds: 240,
   },

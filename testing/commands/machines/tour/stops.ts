@@ -100,7 +100,7 @@ async function services(terminal: Terminal): Promise<void> {
   for (const [title, path, wanted] of pages)
     assert.match(await (await fetch(terminal.addressOf(title) + path)).text(), wanted);
   await terminal.blum(["lake", "add", "orders", "--interval", "1"]);
-  const table = `${terminal.addressOf("Iceberg catalog")}/v1/namespaces/default/tables/orders`;
+  const table = `${terminal.addressOf("Iceberg catalog")}/v1/namespaces/lake/tables/orders`;
   await until("the lake has 20 rows", async () => (await (await fetch(table)).text()).includes('"total-records":"20"'));
 }
 

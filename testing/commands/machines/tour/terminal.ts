@@ -40,7 +40,7 @@ export class Terminal {
   }
 
   get bootstrapServers(): string {
-    return this.addressOf("blumfeld \\S+");
+    return this.addressOf("blumfeld .*");
   }
 
   addressOf(title: string): string {

@@ -2,7 +2,7 @@
 // started, the program listens at the address itself. The bytes that the first clients have sent until then are passed on to it unchanged, whatever their
 // protocol.
 import { connect, createServer, type Server, type Socket } from "node:net";
-import { listenOn } from "../transport/listening.ts";
+import { listenOn } from "./listening.ts";
 
 export interface DoorbellOptions {
   readonly host: string;
