@@ -126,6 +126,12 @@ describe("a file disk", () => {
     await expect.poll(() => deletedFilesHeldOpen(root)).toBe(0);
   });
 
+  test("a folder does not pass for a file", () => {
+    const folder = new FileDisk().open(root, "read");
+    expect(() => folder.sizeBytes()).toThrow("EISDIR");
+    folder.close();
+  });
+
   test("the lock of a process that has died is free", () => {
     const dead = spawnSync(process.execPath, ["-e", ""]).pid;
     writeFileSync(`${root}/.lock`, `${dead} 12345\n`);

@@ -67,7 +67,10 @@ export class SystemFile implements DiskFile {
   }
 
   sizeBytes(): number {
-    return this.attempt("stat", (descriptor) => fstatSync(descriptor).size);
+    const status = this.attempt("stat", (descriptor) => fstatSync(descriptor));
+    // On Windows a folder has the size 0, so its reader would take it for an empty file.
+    if (status.isDirectory()) throw new DiskError("EISDIR", this.path, "read");
+    return status.size;
   }
 
   read(target: Uint8Array, position: number): number {
