@@ -1,5 +1,6 @@
 // Two implementations of the Disk interface (core/base/ports.ts): files of the operating system, and files in memory with the same behaviour.
 export { awaitLock } from "./await-lock.ts";
+export { fileChunks } from "./file-chunks.ts";
 export { brokerDisk, descriptorCountMaxDefault, FileDisk, type FileDiskOptions } from "./file-disk.ts";
 export { MemoryDisk, type MemoryDiskOptions } from "./memory-disk.ts";
 export { movedProjectProblem, recordedFolderVariable, recordFolderPath } from "./moved-project.ts";

@@ -1,10 +1,10 @@
 // Reads the rows of CSV and JSON files as streams.
 
-import { createReadStream } from "node:fs";
 import { Readable } from "node:stream";
 import { TextDecoder } from "node:util";
 import { parseExactly } from "@blumfeld/connect/data";
 import { mebibyte } from "@blumfeld/core/base";
+import { fileChunks } from "@blumfeld/host/disk";
 import { type CsvError, type Options, parse } from "csv-parse";
 import { parse as parseWhole } from "csv-parse/sync";
 import { jsonText } from "../base/json.ts";
@@ -27,7 +27,7 @@ async function* textOf(path: string, charset: string): AsyncGenerator<string> {
       });
     }
   };
-  for await (const bytes of createReadStream(path) as AsyncIterable<Buffer>) {
+  for await (const bytes of fileChunks(path)) {
     decoder ??= new TextDecoder(byteOrderMarks[bytes.toString("hex", 0, 2)] ?? charset, { fatal: true });
     const text = decode(bytes);
     if (text.includes("\0"))

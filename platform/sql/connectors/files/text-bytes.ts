@@ -1,8 +1,8 @@
 // Reads a text file as a stream of UTF-8. The first bytes tell whether it is compressed with gzip or encoded in UTF-16.
-import { createReadStream } from "node:fs";
 import { open } from "node:fs/promises";
 import { pipeline } from "node:stream";
 import { createGunzip, createInflate } from "node:zlib";
+import { fileChunks } from "@blumfeld/host/disk";
 
 const chunkBytes = 256 * 1024;
 
@@ -30,8 +30,8 @@ export async function* textBytes(file: string, start: number, isBinary: boolean)
   const isGzip = magic.startsWith("1f8b08") && (!isBinary || /\.gz(?:ip)?$/i.test(file));
   const inflater = isGzip ? createGunzip : file.endsWith(".deflate") ? createInflate : null;
   if (inflater === null && (isBinary || !/^(?:fffe|feff)/.test(magic)))
-    return yield* createReadStream(file, { start, highWaterMark: chunkBytes });
-  const stored = createReadStream(file, { highWaterMark: chunkBytes });
+    return yield* fileChunks(file, { start, highWaterMark: chunkBytes });
+  const stored = fileChunks(file, { highWaterMark: chunkBytes });
   // An error of either stream destroys the last one, and the loop below throws it.
   const plain = inflater === null ? stored : pipeline(stored, inflater({ chunkSize: chunkBytes }), () => {});
   let skipped = 0;
@@ -43,6 +43,8 @@ export async function* textBytes(file: string, start: number, isBinary: boolean)
   } catch (error) {
     if (!(error as NodeJS.ErrnoException).code?.startsWith("Z_")) throw error;
     throw new Error(`the compressed data is damaged or incomplete: ${(error as Error).message}`, { cause: error });
+  } finally {
+    await stored.return(undefined);
   }
 }
 
