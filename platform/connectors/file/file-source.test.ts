@@ -1,5 +1,6 @@
 // Tests up to when the file source says that it is complete.
-import { appendFileSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { appendFileSync, mkdirSync, mkdtempSync, promises, renameSync, rmSync, writeFileSync } from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { recordedFolderVariable, recordFolderPath } from "@blumfeld/host/disk";
@@ -31,18 +32,31 @@ test("the time follows the lines of a growing file, and waits for a file that ha
   expect(await pollAt(4000)).toEqual([null, 1000]);
   expect(await pollAt(5000)).toEqual(["d", 1000]);
   expect(await pollAt(6000)).toEqual([null, 5000]);
-  rmSync(file);
+  renameSync(file, `${file}.2`);
+  rmSync(`${file}.2`);
   expect(await pollAt(7000)).toEqual([null, 6000]);
   expect(await pollAt(8000)).toEqual([null, 6000]);
 });
 
-test.each([
+test.for<[string, boolean]>([
   ["/dev/null", true],
   ["package.json", false],
-])("%s hides its end: %s", async (file, expected) => {
+])("%s hides its end: %s", async ([file, expected], { skip }) => {
+  skip(process.platform === "win32" && file === "/dev/null");
   await using source = await startSource(fileStreamSource, { file, topic: "lines" });
   await source.task.poll();
   expect(source.task.isEndHidden).toBe(expected);
+});
+
+test("standard input is refused on a system that has no file for it", async () => {
+  const stat = vi.spyOn(promises, "stat").mockRejectedValue({ code: "ENOENT" });
+  syncBuiltinESMExports();
+  onTestFinished(() => {
+    stat.mockRestore();
+    syncBuiltinESMExports();
+  });
+  await using source = await startSource(fileStreamSource, { topic: "lines" });
+  await expect(source.task.poll()).rejects.toThrow("standard input cannot be read");
 });
 
 test("a missing file is awaited, unless its folder was moved", async () => {

@@ -1,6 +1,6 @@
 // FileStreamSource: each line of a file becomes a record. The file may grow; a line is sent when its end has been written.
 
-import { existsSync, type Stats } from "node:fs";
+import { type BigIntStats, existsSync } from "node:fs";
 import { type FileHandle, open, stat } from "node:fs/promises";
 import { dirname } from "node:path";
 import {
@@ -53,6 +53,8 @@ const lineBytesMax = 64 * mebibyte;
 const idleMs = 200;
 const endCheckMsMin = 1000;
 const standardInput = 0;
+/** The file ids of NTFS have 64 bits. As numbers, those of two files can be rounded to the same value. */
+const exactIds = { bigint: true } as const;
 /**
  * The offset's field for the checksum of the file's first bytes. Because its name begins with `blumfeld.`, the worker stores it in a header of the record,
  * apart from the fields that Java's connector has too.
@@ -162,8 +164,8 @@ class FileSourceTask implements SourceTask {
   async #onEndRead(file: FileHandle, timeMs: number): Promise<void> {
     if (Math.abs(timeMs - (this.#endReadMs ?? 0)) < endCheckMsMin) return;
     const name = this.#partition.filename;
-    const own = await file.stat();
-    const named = name === undefined ? own : await stat(name).catch(() => null);
+    const own = await file.stat(exactIds);
+    const named = name === undefined ? own : await stat(name, exactIds).catch(() => null);
     if (named !== null && !isSuccessor(named, own)) this.#endReadMs = timeMs;
   }
 
@@ -202,8 +204,8 @@ class FileSourceTask implements SourceTask {
   async #beginAnewIfReplaced(name: string, file: FileHandle, lines: LineReader): Promise<void> {
     // First look at the file that has this name now, and only then at the size of the opened file. If the name belongs to a new file that already has bytes,
     // the program has finished the old file, which is still open here. The size of the old file is then final, so none of its lines is missed.
-    const named = await stat(name).catch(() => null);
-    const own = await file.stat();
+    const named = await stat(name, exactIds).catch(() => null);
+    const own = await file.stat(exactIds);
     if (!own.isFile() || own.size > lines.readPosition) return;
     const isOther = named !== null && isSuccessor(named, own);
     // Some files of the operating system always report the size 0. Without the comparison with 0, they would be read from the beginning again and again.
@@ -228,10 +230,12 @@ class FileSourceTask implements SourceTask {
       return await open(path);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
-      const problem = file === undefined ? null : movedProjectProblem(file);
+      if (file === undefined)
+        throw new Error("standard input cannot be read on a system without /dev/fd, such as Windows; set 'file'");
+      const problem = movedProjectProblem(file);
       if (problem !== null) throw new Error(problem);
       // A rotated file comes back, but rotation does not remove its folder.
-      if (file !== undefined && position > 0 && !existsSync(dirname(file)))
+      if (position > 0 && !existsSync(dirname(file)))
         throw new Error(
           `${file} was read up to byte ${position}, but its folder no longer exists; restore it, or set 'file' to the new path`,
         );
@@ -242,7 +246,7 @@ class FileSourceTask implements SourceTask {
   }
 }
 
-const isSuccessor = (named: Stats, own: Stats): boolean =>
+const isSuccessor = (named: BigIntStats, own: BigIntStats): boolean =>
   named.size > 0 && (named.ino !== own.ino || named.dev !== own.dev);
 
 const lineSchema = schemaOf("string");
