@@ -3,7 +3,7 @@
 //   npm run codegen -- --check   fails with a list of the files that are not current
 //   npm run codegen -- --freeze  also adds hashes to frozen.json for versions that have none yet
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { dirname, join, relative } from "node:path";
+import { dirname, join, relative, sep } from "node:path";
 import { fileURLToPath } from "node:url";
 import { emitFields } from "./emit-fields.ts";
 import { emitFile } from "./emit-file.ts";
@@ -20,7 +20,7 @@ function listFiles(directory: string, ending: string): string[] {
   const found: string[] = [];
   for (const entry of readdirSync(directory, { withFileTypes: true, recursive: true })) {
     if (entry.isFile() && entry.name.endsWith(ending))
-      found.push(relative(directory, join(entry.parentPath, entry.name)));
+      found.push(relative(directory, join(entry.parentPath, entry.name)).replaceAll(sep, "/"));
   }
   return found.sort();
 }
