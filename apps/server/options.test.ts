@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { logConfigDefaults, unlimited } from "@blumfeld/core/log";
+import { slashed } from "@blumfeld/testing/support/slashed.ts";
 import { afterAll, describe, expect, test } from "vitest";
 import { brokerConfigFrom } from "./broker-config.ts";
 import { logConfigFrom } from "./log-config.ts";
@@ -128,7 +129,7 @@ describe("values that lie elsewhere (KIP-421)", () => {
   const provider = "org.apache.kafka.common.config.provider";
   const secrets = fileOf("password=pa-55", "threads=12");
   const jaas = "listener.name.plaintext.plain.sasl.jaas.config";
-  const login = `M required user_alice="\${file:${secrets}:password}";`;
+  const login = `M required user_alice="\${file:${slashed(secrets)}:password}";`;
   const declared = ["config.providers=file", `config.providers.file.class=${provider}.FileConfigProvider`];
 
   test("are read, in the file and in what the program says", () => {

@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Admin, Consumer, Producer } from "@blumfeld/client";
 import { TcpNetwork } from "@blumfeld/host/transport";
+import { slashed } from "@blumfeld/testing/support/slashed.ts";
 import { afterAll, describe, expect, test } from "vitest";
 import { freePorts } from "./free-ports.ts";
 import { type RunningBroker, SettingsRefused, StartRefused, startBroker } from "./index.ts";
@@ -90,7 +91,7 @@ describe("a node on disk", () => {
         `controller.quorum.voters=3@127.0.0.1:${port}`,
         "controller.listener.names=CONTROLLER",
         `listeners=PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:${port}`,
-        `log.dirs=${dataDirectory}`,
+        `log.dirs=${slashed(dataDirectory)}`,
       ].join("\n"),
     );
     await using broker = await startBroker({ propertiesFile });

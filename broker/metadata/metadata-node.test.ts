@@ -1,5 +1,4 @@
 // Tests the metadata part of one node through restarts, crashes and directories written by Kafka. Compares the results with what Apache Kafka wrote.
-import { execFileSync } from "node:child_process";
 import { cpSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
@@ -17,6 +16,7 @@ import {
 import { listSnapshots, parseQuorumState } from "@blumfeld/core/quorum";
 import { FileDisk } from "@blumfeld/host/disk";
 import { dataDirs, goldenPath, missingDataDirs } from "@blumfeld/testing/golden";
+import { unpack } from "@blumfeld/testing/suites/data-dirs/untar.ts";
 import { afterAll, describe, expect, test } from "vitest";
 import { ownOrigin } from "../controller/requests/controller-requests.ts";
 import { type MetadataFixture, startMetadata, tryMetadata } from "../test-support/metadata-fixture.ts";
@@ -306,7 +306,7 @@ describe.skipIf(missingDataDirs)("a directory that Apache Kafka left", () => {
   test.each(dataDirs)("%s opens, and its broker comes back", async (name) => {
     const root = mkdtempSync(join(tmpdir(), "metadata-node-"));
     scratch.push(root);
-    execFileSync("tar", ["-C", root, "-xzf", goldenPath(`protocol/data-dirs/${name}.tar.gz`)]);
+    unpack(goldenPath(`protocol/data-dirs/${name}.tar.gz`), root);
     const properties = Object.fromEntries(
       readFileSync(goldenPath(`protocol/data-dirs/${name}.properties`), "utf8")
         .split("\n")

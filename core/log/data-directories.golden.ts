@@ -1,11 +1,11 @@
 // Opens data directories that Apache Kafka wrote, one stopped cleanly and one killed: every log must open and match the output of Kafka's own tools and
 // clients.
-import { execFileSync } from "node:child_process";
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { FileDisk } from "@blumfeld/host/disk";
 import { dataDirs, goldenPath, missingDataDirs } from "@blumfeld/testing/golden";
+import { unpack } from "@blumfeld/testing/suites/data-dirs/untar.ts";
 import { manualTimers, quietLogger } from "@blumfeld/testing/support/log/fixtures.ts";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { seededRandom } from "../base/index.ts";
@@ -61,7 +61,7 @@ describe.skipIf(missingDataDirs).each(dataDirs)("Kafka's %s", (name) => {
 
   beforeAll(async () => {
     root = mkdtempSync(join(tmpdir(), `blumfeld-golden-${name}-`));
-    execFileSync("tar", ["xzf", goldenPath(`protocol/data-dirs/${name}.tar.gz`), "-C", root]);
+    unpack(goldenPath(`protocol/data-dirs/${name}.tar.gz`), root);
     expected = JSON.parse(readFileSync(goldenPath(`protocol/data-dirs/${name}.expected.json`), "utf8")) as Expected;
     manager = await LogManager.open({
       disk: new FileDisk(),

@@ -1,9 +1,9 @@
 // Compares the files that this log writes with Kafka's, byte for byte. Appends Kafka's own batches, and restarts where Kafka was restarted.
-import { execFileSync } from "node:child_process";
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { goldenPath, missingGolden } from "@blumfeld/testing/golden";
+import { unpack } from "@blumfeld/testing/suites/data-dirs/untar.ts";
 import { type LogWorld, logWorld } from "@blumfeld/testing/support/log/fixtures.ts";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { parseUuid } from "../base/index.ts";
@@ -34,7 +34,7 @@ describe.skipIf(missingGolden(recording))("files written from Kafka's own batche
 
   beforeAll(() => {
     root = mkdtempSync(join(tmpdir(), "blumfeld-written-"));
-    execFileSync("tar", ["xzf", goldenPath(recording), "-C", root]);
+    unpack(goldenPath(recording), root);
     const expected = JSON.parse(
       readFileSync(goldenPath("protocol/data-dirs/data-clean.expected.json"), "utf8"),
     ) as Topics;

@@ -1,10 +1,10 @@
 // Tests the codecs with records of Kafka's internal logs, as a broker wrote them: each must decode to the values that Kafka's tool prints, and encode to the
 // same bytes.
-import { execFileSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { dataDirs, goldenPath, missingDataDirs } from "@blumfeld/testing/golden";
+import { unpack } from "@blumfeld/testing/suites/data-dirs/untar.ts";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { iterateBatches, iterateRecords } from "../model/index.ts";
 import {
@@ -134,7 +134,7 @@ describe.skipIf(missingDataDirs).each(dataDirs)("%s", (name) => {
   let directory = "";
   beforeAll(() => {
     directory = mkdtempSync(join(tmpdir(), "blumfeld-records-"));
-    execFileSync("tar", ["-xzf", goldenPath(`protocol/data-dirs/${name}.tar.gz`), "-C", directory]);
+    unpack(goldenPath(`protocol/data-dirs/${name}.tar.gz`), directory);
   });
   afterAll(() => rmSync(directory, { recursive: true, force: true }));
 

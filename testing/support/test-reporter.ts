@@ -4,11 +4,17 @@
 import { readFileSync } from "node:fs";
 import { DefaultReporter, type TestModule } from "vitest/node";
 import { cpuRuleFindings } from "./cpu-rule.ts";
+import { isWine } from "./wine.ts";
 
-/** Returns those of the skipped tests, each as `FILE > SUITE > TEST`, that no line of the list is the beginning of. */
-export function unlistedSkips(skipped: readonly string[], list: string): string[] {
+/**
+ * Returns those of the skipped tests, each as `FILE > SUITE > TEST`, that no line of the list is the beginning of. A
+ * line with a prefix such as `win32: ` counts only if that is one of `systems`.
+ */
+export function unlistedSkips(skipped: readonly string[], list: string, systems: readonly string[] = []): string[] {
   const allowed = list.split("\n").filter((line) => line.trim() !== "" && !line.startsWith("#"));
-  return skipped.filter((name) => !allowed.some((line) => name === line || name.startsWith(`${line} > `)));
+  const prefixes = ["", ...systems.map((system) => `${system}: `)];
+  const isListed = (name: string) => allowed.some((line) => name === line || name.startsWith(`${line} > `));
+  return skipped.filter((name) => !prefixes.some((prefix) => isListed(prefix + name)));
 }
 
 /** The command that runs one file again as this run did. */
@@ -55,7 +61,8 @@ export class TestReporter extends DefaultReporter {
           (test) => `${subject}${module.relativeModuleId} > ${test.fullName}`,
         ),
       );
-    for (const name of unlistedSkips(skipped, readFileSync(new URL("../skips.txt", import.meta.url), "utf8"))) {
+    const list = readFileSync(new URL("../skips.txt", import.meta.url), "utf8");
+    for (const name of unlistedSkips(skipped, list, isWine ? ["win32", "wine"] : [process.platform])) {
       this.error(` FAIL  ${name}\nThe test was skipped, and testing/skips.txt does not list it.`);
       process.exitCode = 1;
     }

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Admin, Producer } from "@blumfeld/client";
 import { runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
+import { slashed } from "@blumfeld/testing/support/slashed.ts";
 import { startBroker } from "blumfeld";
 import { afterAll, expect, test } from "vitest";
 
@@ -22,7 +23,7 @@ interface Listed {
 function objects(): Map<string, number> {
   const names = readdirSync(remote, { recursive: true }) as string[];
   return new Map(
-    names.filter((name) => name.endsWith(".log")).map((name) => [name, statSync(join(remote, name)).size]),
+    names.filter((name) => name.endsWith(".log")).map((name) => [slashed(name), statSync(join(remote, name)).size]),
   );
 }
 

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { StopPipes } from "@blumfeld/host/process";
 import { processIo } from "@blumfeld/terminal/io";
+import { isWine } from "@blumfeld/testing/support/wine.ts";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { supervisedVariable } from "../base/supervised.ts";
 import { listenForStop, stopNodes } from "./stop-nodes.ts";
@@ -39,7 +40,7 @@ test.each([
   await vi.waitFor(() => expect(stop).toHaveBeenCalledTimes(count));
 });
 
-test("each node takes a pipe of its own, and one that gets none says so", async () => {
+test.skipIf(isWine)("each node takes a pipe of its own, and one that gets none says so", async () => {
   const { pipes } = machine(2);
   const error = vi.fn();
   for (let node = 0; node < 3; node++) await listenForStop({ ...processIo, environment: {}, error }, null, pipes);

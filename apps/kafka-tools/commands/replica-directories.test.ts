@@ -61,7 +61,7 @@ test("kafka-reassign-partitions moves replicas to their log_dirs, and says where
   const file = fileOf("moved", to);
   const throttle = ["--replica-alter-log-dirs-throttle", "5000000"];
   const begun = await reassign("--execute", "--reassignment-json-file", file, ...throttle);
-  expect(begun).toContain(`"log_dirs":["${from}"]`);
+  expect(begun).toContain(`"log_dirs":[${JSON.stringify(from)}]`);
   expect(begun).toContain("The replica-alter-dir throttle limit was set to 5000000 B/s");
   expect(begun).toContain(`Successfully started moving log directory to ${to} for replica moved-0 with broker 1`);
   await expect.poll(() => directoryOf("moved")).toEqual([to]);
@@ -90,8 +90,8 @@ test("a cordoned directory gets no replica, and the admin client and the gauges 
     .toEqual([other]);
   const metrics = await broker.metrics();
   expect(metrics).toMatch(/^kafka_log_logmanager_cordonedlogdirectorycount 1$/m);
-  expect(metrics).toContain(`kafka_log_logmanager_logdirectorycordoned{logDirectory="${other}"} 1`);
-  expect(metrics).toContain(`kafka_log_logmanager_logdirectorycordoned{logDirectory="${here}"} 0`);
+  expect(metrics).toContain(`kafka_log_logmanager_logdirectorycordoned{logDirectory=${JSON.stringify(other)}} 1`);
+  expect(metrics).toContain(`kafka_log_logmanager_logdirectorycordoned{logDirectory=${JSON.stringify(here)}} 0`);
   await admin.createTopic({ name: "after", partitions: 8 });
   for (let partition = 0; partition < 8; partition++)
     await expect.poll(() => directoryOf("after", partition)).toEqual([here]);

@@ -1,16 +1,17 @@
 // Runs `blum kafka-dump-log` on data directories of Apache Kafka and compares the output with that of Kafka's own tool. testdata/kafka-dump-log.json has the
 // arguments, the expected number of lines and their hash. `npm run check -- compat kafka-tool-names` compares both tools on a new directory.
-import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join, relative } from "node:path";
+import { join, relative, sep } from "node:path";
 import type { Uuid } from "@blumfeld/core/base";
 import { RecordBatchBuilder } from "@blumfeld/core/model";
 import { encodeRemoteLogRecord } from "@blumfeld/core/protocol";
 import { goldenPath, isOwnGolden } from "@blumfeld/testing/golden";
+import { unpack } from "@blumfeld/testing/suites/data-dirs/untar.ts";
 import { oldMessages } from "@blumfeld/testing/support/log/old-messages.ts";
 import { runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
+import { slashed } from "@blumfeld/testing/support/slashed.ts";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 
 interface Case {
@@ -30,7 +31,7 @@ function filesOf(root: string, pattern: string): string[] {
   const wanted = new RegExp(pattern);
   return readdirSync(root, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
-    .map((entry) => relative(root, join(entry.parentPath, entry.name)))
+    .map((entry) => slashed(relative(root, join(entry.parentPath, entry.name))))
     .filter((path) => wanted.test(path) && statSync(join(root, path)).size > 0)
     .sort();
 }
@@ -40,15 +41,14 @@ const archives = ["protocol/data-dirs/data-killed.tar.gz", "protocol/data-dirs/d
 describe.skipIf(!archives.every(isOwnGolden))("what Apache Kafka's own tool printed", () => {
   beforeAll(() => {
     for (const name of ["data-killed", "data-clean"]) {
-      const { status } = spawnSync("tar", ["xzf", goldenPath(`protocol/data-dirs/${name}.tar.gz`), "-C", folder]);
-      expect(status).toBe(0);
-      spawnSync("mv", [join(folder, "data"), join(folder, name)]);
+      unpack(goldenPath(`protocol/data-dirs/${name}.tar.gz`), folder);
+      renameSync(join(folder, "data"), join(folder, name));
     }
   });
 
   test.each(cases)("$directory $pattern $options", async ({ directory, lineCount, options, pattern, sha256 }) => {
-    const root = join(folder, directory);
-    const files = filesOf(root, pattern).map((path) => join(root, path));
+    const root = slashed(join(folder, directory));
+    const files = filesOf(root, pattern).map((path) => `${root}/${path}`);
     const { code, out } = await runBlumWith({}, "kafka-dump-log", "--files", files.join(","), ...options);
     const text = out.replaceAll(`${root}/`, "");
     expect(code).toBe(0);
@@ -70,7 +70,7 @@ test("messages of magic 0 and 1, as Apache Kafka 4.3's own tool printed them", a
   );
   expect(code).toBe(0);
   const text = readFileSync(new URL("testdata/old-messages.txt", import.meta.url), "utf8");
-  expect(out.replaceAll(`${folder}/`, "")).toBe(text);
+  expect(out.replaceAll(folder + sep, "")).toBe(text);
 });
 
 test("records of __remote_log_metadata, as the classes of Apache Kafka describe themselves", async () => {

@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
+import { slashed } from "@blumfeld/testing/support/slashed.ts";
 import { type RunningBroker, startBroker } from "blumfeld";
 import { afterAll, beforeAll, expect, test } from "vitest";
 
@@ -46,7 +47,7 @@ async function listWith(password: string, ...more: string[]) {
 
 test("a password in a file of its own", async () => {
   writeFileSync(join(folder, "secrets.properties"), `password=${secret}`);
-  const placeholder = `\${file:${join(folder, "secrets.properties")}:password}`;
+  const placeholder = `\${file:${slashed(folder)}/secrets.properties:password}`;
   const provider = "org.apache.kafka.common.config.provider.FileConfigProvider";
   const declared = ["config.providers=file", `config.providers.file.class=${provider}`];
   expect(await listWith(placeholder, ...declared)).toMatchObject({ code: 0, error: "" });

@@ -1,10 +1,10 @@
 // Replays metadata logs that Apache Kafka 4.3 wrote. The resulting metadata image must match what Kafka's own clients saw. Replay from the newest snapshot must
 // give the same image as replay from the beginning. An image that is written as records and read again must be unchanged.
-import { execFileSync } from "node:child_process";
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { dataDirs, goldenPath, missingDataDirs } from "@blumfeld/testing/golden";
+import { unpack } from "@blumfeld/testing/suites/data-dirs/untar.ts";
 import { afterAll, describe, expect, test } from "vitest";
 import { iterateBatches, iterateRecords } from "../../model/index.ts";
 import { decodeMetadataRecord, encodeMetadataRecord } from "../../protocol/index.ts";
@@ -18,10 +18,10 @@ afterAll(() => {
   for (const path of scratch) rmSync(path, { recursive: true, force: true });
 });
 
-function unpack(name: string): string {
+function metadataFolderOf(name: string): string {
   const directory = mkdtempSync(join(tmpdir(), "metadata-image-"));
   scratch.push(directory);
-  execFileSync("tar", ["-C", directory, "-xzf", goldenPath(`protocol/data-dirs/${name}.tar.gz`)]);
+  unpack(goldenPath(`protocol/data-dirs/${name}.tar.gz`), directory);
   return join(directory, "data", "__cluster_metadata-0");
 }
 
@@ -58,7 +58,7 @@ function rewritten(image: MetadataImage): MetadataImage {
 
 describe.skipIf(missingDataDirs)("the metadata log of Apache Kafka", () => {
   test.each(dataDirs)("%s gives the state that Kafka's clients saw", (name) => {
-    const directory = unpack(name);
+    const directory = metadataFolderOf(name);
     const replayer = new MetadataReplayer(new MetadataImage());
     replayFile(replayer, join(directory, "00000000000000000000.log"), -1);
     const { image } = replayer;
@@ -129,7 +129,7 @@ describe.skipIf(missingDataDirs)("the metadata log of Apache Kafka", () => {
   });
 
   test.each(dataDirs)("%s from its newest snapshot on gives the same as from the beginning", (name) => {
-    const directory = unpack(name);
+    const directory = metadataFolderOf(name);
     const whole = new MetadataReplayer(new MetadataImage());
     replayFile(whole, join(directory, "00000000000000000000.log"), -1);
     const snapshot = readdirSync(directory)
@@ -144,7 +144,7 @@ describe.skipIf(missingDataDirs)("the metadata log of Apache Kafka", () => {
   });
 
   test.each(dataDirs)("%s written as records and read again is the same image", (name) => {
-    const directory = unpack(name);
+    const directory = metadataFolderOf(name);
     const replayer = new MetadataReplayer(new MetadataImage());
     replayFile(replayer, join(directory, "00000000000000000000.log"), -1);
     expect(plain(rewritten(replayer.image))).toEqual(plain(replayer.image));

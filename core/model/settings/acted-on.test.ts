@@ -4,6 +4,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { slashed } from "@blumfeld/testing/support/slashed.ts";
 import { expect, test } from "vitest";
 import { ancestorsSetting } from "../log-ancestors.ts";
 import { namesActedOn } from "./acted-on.ts";
@@ -20,7 +21,7 @@ function shippedSource(): string {
   let text = "";
   for (const layer of ["core", "host", "broker", "apps"]) {
     for (const { name, parentPath } of readdirSync(join(root, layer), { recursive: true, withFileTypes: true })) {
-      const path = join(parentPath, name);
+      const path = slashed(join(parentPath, name));
       if (!name.endsWith(".ts") || /\.(test|golden)\./.test(name) || path.includes("node_modules") || tables.test(path))
         continue;
       text += readFileSync(path, "utf8");

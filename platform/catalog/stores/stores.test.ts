@@ -49,6 +49,8 @@ afterEach(() => {
   vi.unstubAllEnvs();
 });
 
+const locationOf = (folder: string): string => `file://${folder.replaceAll("\\", "/").replace(/^\/?/, "/")}`;
+
 async function listed(locations: AsyncIterable<string>): Promise<string[]> {
   const all: string[] = [];
   for await (const location of locations) all.push(location);
@@ -58,7 +60,7 @@ async function listed(locations: AsyncIterable<string>): Promise<string[]> {
 test("a local location is a file, and each location is checked before it is used", async () => {
   const folder = mkdtempSync(join(tmpdir(), "stores-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
-  const root = `file://${folder.replaceAll("\\", "/").replace(/^\/?/, "/")}`;
+  const root = locationOf(folder);
   const store = new Stores().open((location) => (location.endsWith("no") ? Promise.reject(new RangeError()) : {}));
   await writeWhole(store, `${root}/a`, Buffer.from("abc"));
   await (await store.create(`${root}/aborted`)).abort();
@@ -123,7 +125,7 @@ test("each bucket and key has one connection, and the least recently used of 257
 test("a served file stays until its replacement is whole", async () => {
   const folder = mkdtempSync(join(tmpdir(), "served-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
-  const store = new Stores().open(() => ({ [servedFolderProperty]: `file://${folder}` }));
+  const store = new Stores().open(() => ({ [servedFolderProperty]: locationOf(folder) }));
   const location = `s3://${servedBucket}/a`;
   await writeWhole(store, location, Buffer.from("old"));
   const upload = await store.create(location, ".draft");

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { PluginTable } from "@blumfeld/connect/plugins/index.ts";
 import { AllowedPlaces } from "@blumfeld/connect/settings/allowed-places.ts";
 import { validateConfig } from "@blumfeld/connect/validation/validate-config.ts";
+import { isWine } from "@blumfeld/testing/support/wine.ts";
 import { afterAll, expect, test } from "vitest";
 import { connectors } from "../index.ts";
 
@@ -15,7 +16,8 @@ const secret = join(folder, "secret");
 mkdirSync(data);
 mkdirSync(secret);
 writeFileSync(join(secret, "key"), "");
-symlinkSync(secret, join(data, "link"));
+// On Windows, only this kind of link needs no administrator.
+symlinkSync(secret, join(data, "link"), "junction");
 
 const plugins = new PluginTable(connectors);
 /** The names of the settings that are refused when a connector with this configuration is created. */
@@ -25,12 +27,13 @@ async function refused(worker: Record<string, string>, config: Record<string, st
   return complaints.map(({ definition }) => definition.name);
 }
 
-test.each([
+test.for<[string, string[]]>([
   ["data/new/file.txt", []],
   ["data/../secret/key", ["file"]],
   ["data/link/key", ["file"]],
   ["data-2/file", ["file"]],
-])("with a list of folders, a file connector may use %s: refused %j", async (path, expected) => {
+])("with a list of folders, a file connector may use %s: refused %j", async ([path, expected], { skip }) => {
+  skip(isWine && path.includes("link"));
   const worker = { "blumfeld.connector.folders": `${join(folder, "other")},${data}` };
   for (const kind of ["FileStreamSource", "FileStreamSink"])
     expect(await refused(worker, { "connector.class": kind, file: join(folder, path) })).toEqual(expected);

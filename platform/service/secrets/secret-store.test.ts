@@ -64,7 +64,7 @@ test("only the owner's work gets the value, and neither the topic nor a list has
   const value = 'pä"ss\n$&';
   await store.set(ana, "db", value);
   expect(await valueFor(ana)).toBe(value);
-  expect(statSync(keyFile).mode & 0o077).toBe(0);
+  if (process.platform !== "win32") expect(statSync(keyFile).mode & 0o077).toBe(0);
   const sealed = Buffer.from(JSON.parse(String(log[0]?.value)).value, "base64");
   expect(sealed.includes("ss\n")).toBe(false);
   expect(JSON.stringify(await store.list(ana))).not.toContain(sealed.toString("base64"));

@@ -3,11 +3,11 @@ import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connectors } from "@blumfeld/connectors";
+import { openSqlite, type SqliteFile } from "@blumfeld/connectors/jdbc/dialect/sqlite-driver.ts";
 import { FileDisk } from "@blumfeld/host/disk";
 import { silentLogger } from "@blumfeld/host/logging";
 import { systemClock, systemRandom, systemTimers } from "@blumfeld/host/process";
 import { SearchDouble } from "@blumfeld/testing/support/connect/search-double.ts";
-import Database from "libsql";
 import { expect, test } from "vitest";
 import { type Execution, SqlEngine } from "../session/index.ts";
 
@@ -50,17 +50,22 @@ async function rowsOf(execution: Execution, count = Number.POSITIVE_INFINITY): P
   return rows;
 }
 
+function select(database: SqliteFile, sql: string, ...values: number[]): unknown[][] {
+  const statement = database.prepare(sql);
+  return Array.from({ [Symbol.iterator]: () => statement.rows(values) });
+}
+
 test("a database's table is read, looked up and changed by its primary key", async () => {
   await withEngine(async ({ engine, folder, run }) => {
     const file = join(folder, "shop.db");
-    const database = new Database(file);
+    const database = openSqlite(file);
     try {
-      database.exec("CREATE TABLE buyers (id INTEGER PRIMARY KEY, name TEXT, credit DECIMAL(10, 2), born DATE)");
-      database.exec(
+      database.execute("CREATE TABLE buyers (id INTEGER PRIMARY KEY, name TEXT, credit DECIMAL(10, 2), born DATE)");
+      database.execute(
         "INSERT INTO buyers VALUES (1, 'Ada', 10.5, NULL), (2, 'Bo ''B''', NULL, NULL), (3, 'Cy', 7, NULL)",
       );
-      database.exec("CREATE TABLE totals (name TEXT PRIMARY KEY, total INTEGER)");
-      database.exec("INSERT INTO totals VALUES ('Ada', -1), ('other', 5)");
+      database.execute("CREATE TABLE totals (name TEXT PRIMARY KEY, total INTEGER)");
+      database.execute("INSERT INTO totals VALUES ('Ada', -1), ('other', 5)");
       const jdbc = `'connector' = 'jdbc', 'url' = 'jdbc:sqlite:${file}'`;
       await run(`CREATE TABLE buyers (id BIGINT, name STRING, credit DECIMAL(10, 2), PRIMARY KEY (id) NOT ENFORCED)
         WITH (${jdbc}, 'table-name' = 'buyers')`);
@@ -77,10 +82,10 @@ test("a database's table is read, looked up and changed by its primary key", asy
       const { jobId } = await run(`INSERT INTO totals SELECT b.name, SUM(o.total) FROM orders AS o
         JOIN buyers FOR SYSTEM_TIME AS OF o.p AS b ON b.id = o.buyer GROUP BY b.name`);
       await engine.jobs.find(jobId!)!.done;
-      expect(database.prepare("SELECT name, total FROM totals ORDER BY name").raw().all()).toEqual([
-        ["Ada", 10],
-        ["Bo 'B'", 5],
-        ["other", 5],
+      expect(select(database, "SELECT name, total FROM totals ORDER BY name")).toEqual([
+        ["Ada", 10n],
+        ["Bo 'B'", 5n],
+        ["other", 5n],
       ]);
     } finally {
       database.close();
@@ -124,9 +129,9 @@ test.each([
   await withEngine(async ({ folder, run }) => {
     const file = join(folder, "shop.db");
     const orders = join(folder, "orders");
-    const database = new Database(file);
+    const database = openSqlite(file);
     try {
-      database.exec("CREATE TABLE buyers (id INTEGER PRIMARY KEY, name TEXT); INSERT INTO buyers VALUES (1, 'old')");
+      database.execute("CREATE TABLE buyers (id INTEGER PRIMARY KEY, name TEXT); INSERT INTO buyers VALUES (1, 'old')");
       mkdirSync(orders);
       writeFileSync(join(orders, "a.csv"), "1\n2\n1\n");
       const watched = `'path' = '${orders}', 'format' = 'csv', 'source.monitor-interval' = '10 ms'`;
@@ -135,7 +140,7 @@ test.each([
       await run(`CREATE TABLE buyers (id INT, name STRING) WITH (${jdbc}, ${cache})`);
       const query = await run("SELECT name FROM orders LEFT JOIN buyers FOR SYSTEM_TIME AS OF p ON buyer = id");
       expect((await rowsOf(query, 3)).map(([, name]) => name)).toEqual(["old", null, "old"]);
-      database.exec("UPDATE buyers SET name = 'new'");
+      database.execute("UPDATE buyers SET name = 'new'");
       writeFileSync(join(folder, "b.csv"), "1\n");
       renameSync(join(folder, "b.csv"), join(orders, "b.csv"));
       expect(await rowsOf(query, 1)).toEqual([[0, lastName]]);
@@ -152,11 +157,11 @@ test.each([
 ])("lookups that wait together find what the database finds for each key, among %s", async (_name, type, rows) => {
   await withEngine(async ({ folder, run }) => {
     const file = join(folder, "shop.db");
-    const database = new Database(file);
-    database.exec(`CREATE TABLE buyers (id ${type}, name TEXT); INSERT INTO buyers VALUES ${rows}`);
+    const database = openSqlite(file);
+    database.execute(`CREATE TABLE buyers (id ${type}, name TEXT); INSERT INTO buyers VALUES ${rows}`);
     const keys = [2, ...Array.from({ length: 45 }, (_, at) => at - 4), 2];
-    const byKey = database.prepare("SELECT name FROM buyers WHERE id = ?").raw();
-    const expected = keys.flatMap((key) => (byKey.all(BigInt(key)) as string[][]).map(([name]) => [0, key, name]));
+    const byKey = "SELECT name FROM buyers WHERE id = ?";
+    const expected = keys.flatMap((key) => select(database, byKey, key).map(([name]) => [0, key, name]));
     database.close();
     await run(`CREATE TABLE buyers (id INT, name STRING)
       WITH ('connector' = 'jdbc', 'url' = 'jdbc:sqlite:${file}', 'table-name' = 'buyers')`);
@@ -169,9 +174,9 @@ test.each([
 test("a database's table is read within its bounds, and whole for each place that reads it", async () => {
   await withEngine(async ({ folder, run }) => {
     const file = join(folder, "shop.db");
-    const database = new Database(file);
-    database.exec("CREATE TABLE t (id INTEGER, tags TEXT, word TEXT)");
-    database.exec("INSERT INTO t VALUES (1, '[1,2]', 'x'), (2, NULL, '7'), (3, '[]', '8'), (4, NULL, '9')");
+    const database = openSqlite(file);
+    database.execute("CREATE TABLE t (id INTEGER, tags TEXT, word TEXT)");
+    database.execute("INSERT INTO t VALUES (1, '[1,2]', 'x'), (2, NULL, '7'), (3, '[]', '8'), (4, NULL, '9')");
     database.close();
     const table = (name: string, more: string) =>
       run(`CREATE TABLE ${name} (id INT, tags ARRAY<INT>, word INT)

@@ -1,5 +1,6 @@
 // Tables, views and functions in a catalog's folder, as later sessions find them.
-import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readdirSync, statSync, writeFileSync } from "node:fs";
+import { rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
@@ -15,7 +16,8 @@ beforeEach(() => {
   folder = join(root, "catalog");
   writeFileSync(join(root, "rows.json"), '{"a": 1, "b": 2}\n');
 });
-afterEach(() => rmSync(root, { recursive: true }));
+// A job that is ended while it starts may still be syncing a file, and Wine removes no folder with an open file.
+afterEach(() => rm(root, { recursive: true, maxRetries: 10 }));
 
 /** Runs a script in a new engine, and returns the rows of its last statement. */
 async function run(script: string, options: SqlEngineOptions = { catalogDirectory: folder }): Promise<unknown[]> {

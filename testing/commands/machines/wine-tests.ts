@@ -39,13 +39,6 @@ export function bypassLinks(root: string): void {
   writeFileSync(join(root, "wine.config.ts"), config);
 }
 
-/** A pattern for the names of all tests but those that Wine itself breaks. */
-function testNamePattern(): string {
-  const lines = readFileSync(join(import.meta.dirname, "wine-faults.txt"), "utf8").split("\n");
-  const names = lines.filter((line) => line !== "" && !line.startsWith("#"));
-  return `^(?!.*(${names.map((name) => name.replace(/\W/g, "\\$&")).join("|")})$)`;
-}
-
 export async function runTestsUnderWine(wine: Wine, filters: readonly string[]): Promise<boolean> {
   const root = join(wine.drive, "blumfeld");
   const listed = await mustRun("git", ["ls-files", "-z", "--cached", "--others", "--exclude-standard"], {

@@ -52,6 +52,11 @@ test("a listed suite allows its own tests only", () => {
   expect(unlistedSkips(skipped, "# b.ts\n\na.ts > suite\n")).toEqual(skipped.slice(1));
 });
 
+test("a skip that is listed for one system is not allowed on another", () => {
+  const skipped = ["a.ts > one", "b.ts > one", "c.ts > one"];
+  expect(unlistedSkips(skipped, "a.ts\nwin32: b.ts\nwine: c.ts\n", ["win32"])).toEqual(["c.ts > one"]);
+});
+
 test("the table of compat is counted, and a step without totals is one case", () => {
   const outcomes = [true, true, false].map((ok) => ({ name: "check", ok, known: false, why: "planted" }));
   const table = reportText([{ client: "kcat", outcomes, seconds: 1 }], "title");
