@@ -8,17 +8,27 @@ export const dormantHeader = "blumfeld-dormant";
 
 const responseMsMax = 2_000;
 
-export async function isDormant(url: string): Promise<boolean> {
-  if (!URL.canParse(url)) return false;
+/** `released` means that `blum start` does not hold the port, and `unknown` that no response has come in time. */
+export type HeldState =
+  | { readonly kind: "dormant" | "starting" | "released" | "unknown" }
+  | { readonly kind: "failed"; readonly reason: string };
+
+export async function heldStateOf(url: string): Promise<HeldState> {
+  if (!URL.canParse(url)) return { kind: "released" };
   const { host, protocol } = new URL(url);
   // A TLS handshake would start the service. Only from this machine is a response without TLS as trustworthy.
-  if (protocol !== "http:" && !isLoopbackHost(host)) return false;
+  if (protocol !== "http:" && !isLoopbackHost(host)) return { kind: "released" };
   try {
-    const { headers } = await callHttp(`http://${host}/live`, { timeoutMs: responseMsMax });
-    return headers.get(dormantHeader) === "true";
+    const response = await callHttp(`http://${host}/live`, { timeoutMs: responseMsMax });
+    const header = response.headers.get(dormantHeader);
+    if (!header) return { kind: "released" };
+    if (response.status === 503) return { kind: "failed", reason: response.text().trim() };
+    return { kind: header === "true" ? "dormant" : "starting" };
   } catch (error) {
     // A running service with TLS refuses this request. The caller's own requests report any other failure.
-    if (error instanceof HttpFailure) return false;
+    if (error instanceof HttpFailure) return { kind: error.kind === "timeout" ? "unknown" : "released" };
     throw error;
   }
 }
+
+export const isDormant = async (url: string): Promise<boolean> => (await heldStateOf(url)).kind === "dormant";

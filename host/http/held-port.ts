@@ -10,9 +10,9 @@ import type { PortChannel, PortMessage } from "./port-channel.ts";
 export interface HeldPortOptions extends BoundPlace, Pick<ListenPlace, "isExact"> {
   /**
    * Gets the first bytes of each connection. Returns the whole response, or null if the connection has to wait for the
-   * server. A connection that sends nothing causes no call.
+   * server. A connection that sends nothing causes no call. `isLocal` says whether the peer is on this machine.
    */
-  respond(first: Buffer): string | null;
+  respond(first: Buffer, isLocal: boolean): string | null;
 }
 
 const firstBytesMax = 4096;
@@ -99,7 +99,8 @@ export class HeldPort implements BoundPlace {
   }
 
   #onFirstBytes(socket: Socket, first: Buffer): void {
-    const response = this.#options.respond(first);
+    const isLocal = socket.remoteAddress !== undefined && socket.remoteAddress === socket.localAddress;
+    const response = this.#options.respond(first, isLocal);
     if (response === null) this.#waiting.set(socket, first);
     else this.#end(socket, response);
   }

@@ -5,6 +5,7 @@ import { Command } from "commander";
 import { onStopRequest } from "../base/stop-request.ts";
 import { type Addresses, testVariables } from "../temporary/fixture-environment.ts";
 import { type ClusterFlags, startTemporaryCluster, withClusterOptions } from "../temporary/temporary-cluster.ts";
+import { refuseUnusedSettings } from "../temporary/unused-settings.ts";
 
 const examples = `
 When the cluster is ready, the command prints one line of JSON with its addresses. Nothing is kept after it.
@@ -34,6 +35,7 @@ async function run(io: CliIo, flags: ClusterFlags & { readonly with?: string }):
     const { runWithServices } = await import("../temporary/with-services.ts");
     io.exit(await runWithServices(io, { ...flags, with: flags.with }, stopped, announce));
   }
+  await refuseUnusedSettings(flags.set);
   const { bootstrap, clusterId } = await startTemporaryCluster(flags);
   announce({ bootstrap, clusterId, services: {} });
   await stopped;

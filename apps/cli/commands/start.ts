@@ -15,6 +15,7 @@ import { registryOfSupervisor } from "../cluster/supervisor-registry.ts";
 import type { ConsoleDoor } from "../console/console-door.ts";
 import { refuseFewerCores } from "../cores/core-directories.ts";
 import { listenForStop } from "../kafka-scripts/stop-nodes.ts";
+import { absentServiceWarning } from "../services/absent-service.ts";
 import type { ServiceProcesses } from "../services/service-processes.ts";
 import { type ServiceRow, serviceTable } from "../services/service-table.ts";
 import type { Surroundings } from "../services/surroundings.ts";
@@ -111,10 +112,19 @@ export function createStartCommand(io: CliIo, services: readonly ServiceRow[] = 
       const given = { ...flags, set: flags.set.filter((text) => !forConsole.includes(text)), forConsole };
       const beside = await servicesOf(io, given, services);
       const own = beside === null ? given : { ...given, set: beside.brokerSettings };
+      warnOfAbsentServices(io, own);
       const restore = await restoreOf(io, flags);
       await listenForStop(io, flags.config ?? null);
       await ((flags.brokers ?? flags.cores) === undefined ? start : startNodes)(io, own, beside, restore);
     });
+}
+
+function warnOfAbsentServices(io: CliIo, flags: StartFlags): void {
+  const hasBalancer = flags.brokers !== undefined && flags.balancer !== false;
+  for (const setting of flags.set) {
+    const warning = hasBalancer && setting.startsWith("balancer.") ? null : absentServiceWarning(setting);
+    if (warning !== null) io.error(`warning: ${warning}\n`);
+  }
 }
 
 /** Reads the backup that --restore names. Without this option, returns null and loads no code for backups. */

@@ -5,6 +5,7 @@ import { CliFailure } from "@blumfeld/terminal/failure";
 import type { CliIo } from "@blumfeld/terminal/io";
 import { Command } from "commander";
 import { type ClusterFlags, startTemporaryCluster, withClusterOptions } from "../temporary/temporary-cluster.ts";
+import { unusedSettings } from "../temporary/unused-settings.ts";
 
 const examples = `
 The command finds the cluster in BOOTSTRAP_SERVERS and KAFKA_BOOTSTRAP_SERVERS, and every \`blum\` command in it
@@ -19,16 +20,17 @@ Examples:
 const notFoundCode = 127;
 const notExecutableCode = 126;
 
-export function createTestCommand(_io: CliIo): Command {
+export function createTestCommand(io: CliIo): Command {
   return withClusterOptions(new Command("test"))
     .argument("<command...>", "the command and its arguments, behind --")
     .description("Run any command against a throw-away cluster in memory; its exit code is passed on.")
     .addHelpText("after", examples)
-    .action(test);
+    .action((command: string[], flags: ClusterFlags) => test(io, command, flags));
 }
 
-async function test([command, ...args]: string[], flags: ClusterFlags): Promise<void> {
+async function test(io: CliIo, [command, ...args]: string[], flags: ClusterFlags): Promise<void> {
   const { runInForeground } = await import("@blumfeld/host/process");
+  for (const { message } of await unusedSettings(flags.set)) io.error(`warning: ${message}\n`);
   const cluster = await startTemporaryCluster(flags);
   try {
     const environment = {

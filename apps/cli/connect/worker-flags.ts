@@ -1,6 +1,6 @@
 // How a command finds a Connect worker and logs in to it.
 
-import { ConnectClient } from "@blumfeld/connect/client";
+import { ConnectClient, callMsMax } from "@blumfeld/connect/client";
 import type { ConnectionFlags } from "@blumfeld/terminal/connection/connection";
 import { loginHeaders, requireSameCluster } from "@blumfeld/terminal/connection/same-cluster";
 import { calledServices, type ServiceAddress, serviceAddress } from "@blumfeld/terminal/connection/service-address";
@@ -34,7 +34,8 @@ export const workerLogin = ({ environment }: CliIo, flags: WorkerFlags) => ({
 export async function clientOf(io: CliIo, flags: WorkerFlags): Promise<ConnectClient> {
   const address = workerAddress(io, flags);
   const headers = loginHeaders(workerLogin(io, flags));
-  await requireSameCluster(io, flags, { ...address, headers, fetch: serviceFetch(io, flags, address.url) });
+  const fetch = serviceFetch(io, flags, address.url);
+  await requireSameCluster(io, flags, { ...address, headers, fetch, timeoutMs: callMsMax });
   return clientAt(io, flags, address.url);
 }
 

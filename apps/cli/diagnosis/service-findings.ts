@@ -1,7 +1,8 @@
 // The doctor's check that the services respond. The work of one that hangs has no status that could say so.
 import { withoutUrlSecrets } from "@blumfeld/core/base";
 import { type Finding, problem, warning } from "@blumfeld/core/base/findings";
-import { callHttp, HttpFailure } from "@blumfeld/host/http";
+import { callHttp, HttpFailure, heldStateOf } from "@blumfeld/host/http";
+import { failedStartOf } from "@blumfeld/operations/doctor/failed-start";
 import { calledServices, type ServiceName } from "@blumfeld/terminal/connection/service-address";
 import { serviceFetch } from "@blumfeld/terminal/connection/service-login";
 import type { CliIo } from "@blumfeld/terminal/io";
@@ -23,12 +24,14 @@ export interface ProbedService {
   readonly mustRun: boolean;
 }
 
-/** Null if the service responds, whatever it says. */
+/** Null if the service itself responds, whatever it says. */
 export async function silenceOf(io: CliIo, flags: WorkerFlags, service: ProbedService): Promise<Finding | null> {
   const { mustRun, title, url } = service;
   const first = url.split(",")[0]!.trim();
   const subject = `the ${title} at ${withoutUrlSecrets(first)}`;
   const address = `${(first.includes("://") ? first : `http://${first}`).replace(/\/+$/, "")}/live`;
+  const failedStart = failedStartOf(await heldStateOf(address));
+  if (failedStart !== null) return failedStart;
   try {
     await callHttp(address, { fetch: serviceFetch(io, flags, url), timeoutMs: answerMsMax });
     return null;
@@ -52,6 +55,8 @@ export async function silenceAtAll(
   flags: WorkerFlags,
   { title, urls }: { readonly title: string; readonly urls: readonly string[] },
 ): Promise<Finding | null> {
+  const failedStart = (await Promise.all(urls.map(heldStateOf))).map(failedStartOf).find((found) => found !== null);
+  if (failedStart !== undefined) return failedStart;
   const silences = await Promise.all(urls.map((url) => silenceOf(io, flags, { title, url, mustRun: true })));
   return silences.includes(null) ? null : silences[0]!;
 }

@@ -5,7 +5,7 @@ import { ConnectCallError, ConnectClient } from "@blumfeld/connect/client";
 import { someOf } from "@blumfeld/core/base";
 import { type Finding, problem } from "@blumfeld/core/base/findings";
 import { defaultSecretsTopic } from "@blumfeld/core/security";
-import { type HttpFetch, isDormant } from "@blumfeld/host/http";
+import { type HttpFetch, heldStateOf } from "@blumfeld/host/http";
 import type { SecretFacts } from "@blumfeld/service";
 import { ForeignService } from "@blumfeld/terminal/connection/same-cluster";
 import { serviceFetch } from "@blumfeld/terminal/connection/service-login";
@@ -33,9 +33,9 @@ export async function workerFacts(io: CliIo, flags: NoticeFlags, admin: Admin): 
   const unreadable = new Set<string>();
   const asking = workers.map(async (service) => {
     const { origin, url } = service;
-    if (origin !== "found" && (await isDormant(url))) return;
+    if (origin !== "found" && ["dormant", "failed"].includes((await heldStateOf(url)).kind)) return;
     try {
-      await confirmService(io, flags, service);
+      await confirmService(io, { timeout: `${answerMsMax / 1000}`, ...flags }, service);
     } catch (error) {
       if (error instanceof ForeignService) return;
       throw error;

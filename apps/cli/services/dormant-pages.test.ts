@@ -23,8 +23,15 @@ test.each([
   [request("GET /live").repeat(2), {}],
   [request("GET /metrics", "other.example"), {}],
   [request("GET /metrics"), { isSecure: true }],
-  [request("GET /live"), { isSecure: true, failure: "no" }],
+  [request("GET /health"), { isSecure: true, failure: "no" }],
   [request("GET /health"), { isDormant: false }],
 ])("%j with %o is left to the service", (text, state) => {
   expect(respond(text, state)).toBeNull();
+});
+
+test("/live tells of a failed start also with TLS, and keeps its cause from other sites' pages", () => {
+  const state = { isSecure: true, failure: "no", cause: "ENOENT" };
+  expect(respond(request("GET /live"), state)).toMatch(/ 503 .*\nENOENT\n$/s);
+  expect(respond(request("GET /live", "other.example"), state)).toMatch(/\nno\n$/);
+  expect(respond(request("GET /live"), { failure: "no" })).toMatch(/\nno\n$/);
 });

@@ -5,8 +5,10 @@ import { metricsContentType } from "@blumfeld/host/metrics";
 export interface DormantState {
   /** False once the service is starting. */
   readonly isDormant: boolean;
-  /** Why its last start has failed. */
+  /** What everybody is told after its last start has failed. */
   readonly failure: string | null;
+  /** The failure with its cause, if the peer may know it. It can contain paths of this machine. */
+  readonly cause?: string | undefined;
   readonly isSecure: boolean;
   /** The JSON of a healthy service's `/health`, if it has a format of its own. */
   readonly health?: object | undefined;
@@ -49,6 +51,7 @@ function responseOf(page: ProbePage, isDormant: boolean, isHead: boolean): strin
 
 function pageAt(path: string, host: string | undefined, state: DormantState): ProbePage | null {
   const { failure, health, isDormant, isSecure } = state;
+  if (failure !== null && path === "/live") return probePage((guard.acceptsHost(host) && state.cause) || failure);
   if (failure !== null) return isSecure ? null : probePage(failure);
   if (path === "/live") return livePage;
   if (isSecure || !isDormant) return null;

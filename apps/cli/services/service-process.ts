@@ -97,6 +97,7 @@ export class ServiceProcess {
   #startLater: (() => Promise<void>) | null = null;
   /** What clients are told after a late start has failed. */
   #failure: string | null = null;
+  #failureCause: string | undefined;
   /** Ends the probes of the present process. */
   #probing: AbortController | null = null;
   /** What the service has printed during its start, apart from its log. Null once the service is ready. */
@@ -145,9 +146,9 @@ export class ServiceProcess {
         beside: this.#besideOf(surroundings, folder),
         settings: this.#ownSettings(),
         environment: this.#parts.io.environment,
-        respond: (first) => {
+        respond: (first, isLocal) => {
           const state = { isSecure, isDormant: this.isDormant, failure: this.#failure, health: onDemand.health };
-          const response = dormantResponse(first, state);
+          const response = dormantResponse(first, { ...state, cause: isLocal ? this.#failureCause : undefined });
           if (response === null) this.wake();
           return response;
         },
@@ -175,6 +176,7 @@ export class ServiceProcess {
       } catch (error) {
         const delayMs = backoffMs(retryMsMin, retryMsMax, failureCount);
         this.#failure = `${this.row.title} could not start; the log of blum start says why`;
+        this.#failureCause = errorMessage(error);
         this.#held?.refuse(this.ready!.url.startsWith("http:") ? failureResponse(this.#failure) : "");
         this.#logger.error({}, `${errorMessage(error)}; it starts again in ${delayMs} ms`);
         await sleep(systemTimers, delayMs, this.#stop.signal);

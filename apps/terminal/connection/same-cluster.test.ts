@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Admin } from "@blumfeld/client";
 import type { HttpFetch } from "@blumfeld/host/http";
+import { systemTimers } from "@blumfeld/host/process";
 import { afterAll, afterEach, beforeEach, expect, test, vi } from "vitest";
 import { type CliIo, processIo } from "../io.ts";
 import type { ConnectionFlags } from "./connection.ts";
@@ -143,4 +144,12 @@ test.each([
   expect(await verdict({ fetch, origin: "environment" })).toBe("doubted");
   expect(await verdict({ fetch, origin: "environment" }, { bootstrap })).toBe("warned");
   expect(await verdict({ fetch, origin: "profile" })).toBe("warned");
+});
+
+test("a service has as long to tell its cluster as for the command's own request", async () => {
+  const timeout = vi.spyOn(systemTimers, "after");
+  await verdict({ origin: "profile" });
+  await verdict({ origin: "profile" }, { timeout: "7" });
+  await verdict({ origin: "profile", timeoutMs: 90_000 });
+  expect(timeout.mock.calls.map(([delayMs]) => delayMs)).toEqual([30_000, 7_000, 90_000]);
 });

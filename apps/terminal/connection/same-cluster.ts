@@ -18,6 +18,8 @@ export interface ServiceAccess extends ServiceAddress {
   readonly headers?: Readonly<Record<string, string>> | undefined;
   /** Whether several clusters may use this service, so that a user can have named another cluster's on purpose. */
   readonly isShareable?: boolean;
+  /** How long the command's own requests wait, if --timeout does not decide that. */
+  readonly timeoutMs?: number;
 }
 
 /** The service runs on another cluster, or nothing shows that it runs on the command's. */
@@ -63,7 +65,8 @@ export async function requireSameCluster(io: CliIo, flags: ConnectionFlags, serv
     io.error(`warning: ${message}\n`);
   };
   const bounded = isAssumed ? flags : { timeout: `${answerSecondsMax}`, ...flags };
-  const theirs = await clusterIdOf(service, timeoutMsOf(bounded)).catch(doubt);
+  // This request may be the one that starts a dormant service.
+  const theirs = await clusterIdOf(service, service.timeoutMs ?? timeoutMsOf(flags)).catch(doubt);
   const isUsual = bootstrap.replace(/^localhost:/, "127.0.0.1:") === bootstrapDefault;
   if (theirs === null && service.origin === "default" && profile !== undefined && !isUsual)
     doubt("it does not tell its cluster's id");

@@ -50,7 +50,7 @@ const nextSteps: Readonly<Record<number, string>> = {
   409: "try again in a moment, or choose another name if the connector exists already",
 };
 
-const callMsMax = 120_000;
+export const callMsMax = 120_000;
 
 export class ConnectClient {
   readonly #url: string;

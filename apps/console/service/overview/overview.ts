@@ -15,6 +15,7 @@ import { noticeFaultOf, type UsageModel } from "../usage/usage-model.ts";
 import { heldBackLabel } from "../usage/user-freshness.ts";
 import type { ClusterView } from "../watch/cluster-view.ts";
 import { certificateFindings } from "./certificate-findings.ts";
+import { failedStarts } from "./failed-starts.ts";
 import { shortened } from "./shortened-findings.ts";
 
 /**
@@ -117,26 +118,27 @@ async function findings(
   waitMs = waitMsMax,
 ): Promise<Part<readonly Finding[]>> {
   const usage = usageOf(view, neighbours);
-  const [own, certificates] = await Promise.all([
+  const [own, certificates, starts] = await Promise.all([
     checksOf(view).part(
       checksMsMin + (view.topics.described.value?.topics.partitionCount ?? 0) * checkMsOfPartition,
       waitMs,
     ),
     certificateFindings(view, neighbours, waitMs),
+    failedStarts(view, Object.values(neighbours.targets), waitMs),
     usage.read(waitMs),
   ]);
   const model = usage.model;
   const all = [
     ...(own.value ?? []).map(findingOf),
-    ...certificates.map((found) => ({ ...found, about: null })),
+    ...[...(starts.value ?? []), ...certificates].map((found) => ({ ...found, about: null })),
     ...noticeFindings(model),
     ...freshnessFindings(model),
     ...groupFindings(model),
     ...usage.sources.flatMap(serviceFindings),
   ];
   // Until each service has answered or failed, nobody can say that all is well.
-  const reading = model.gaps.find(({ code }) => code === "READING");
-  return reading === undefined ? { ...own, value: all } : { value: all, atMs: 0, error: own.error ?? reading };
+  const reading = model.gaps.find(({ code }) => code === "READING") ?? (starts.value === null ? starts.error : null);
+  return reading === null ? { ...own, value: all } : { value: all, atMs: 0, error: own.error ?? reading };
 }
 
 const rank = { problem: 0, warning: 1, ok: 2 } as const;

@@ -1,7 +1,7 @@
 // Clients for the services around the cluster: Schema Registry, Connect and others. Their addresses come only from the settings, never from the page.
 import { ConnectClient } from "@blumfeld/connect/client";
 import type { Settings } from "@blumfeld/core/model/settings";
-import { basicAuthorization, type HttpFetch, isDormant, plainFetch } from "@blumfeld/host/http";
+import { basicAuthorization, type HeldState, type HttpFetch, heldStateOf, plainFetch } from "@blumfeld/host/http";
 import { fetchWith, RegistryClient, registryFromProperties } from "@blumfeld/registry/client";
 import { isBesideBroker, type ServiceContext, ServiceRefused } from "@blumfeld/service";
 import { Schemas } from "../decoding/schemas.ts";
@@ -30,6 +30,8 @@ export interface Target {
   readonly fetch: HttpFetch;
   /** Whether the service has no work and no process yet. A survey leaves it out then, because a request would start it. */
   readonly isDormant?: (() => Promise<boolean>) | undefined;
+  /** What `blum start` says in place of the service. Asking does not start it. */
+  readonly heldState?: (() => Promise<HeldState>) | undefined;
 }
 
 /** The settings may have this value in place of a login for another service. It stands for the login of the user who asks. */
@@ -71,18 +73,23 @@ export function neighboursFrom(
   );
   // A service that has started never becomes dormant again.
   const started = new Set<string>();
-  const isStillDormant = async (url: string): Promise<boolean> => {
-    if (!isBesideBroker(parts.cluster) || started.has(url)) return false;
-    if (await isDormant(url)) return true;
-    started.add(url);
-    return false;
+  const stateOf = async (url: string): Promise<HeldState> => {
+    if (!isBesideBroker(parts.cluster) || started.has(url)) return { kind: "released" };
+    const state = await heldStateOf(url);
+    if (state.kind === "released") started.add(url);
+    return state;
   };
   return (person) => {
     const target = (name: NeighbourName): Target | null => {
       const found = known.get(name);
       if (found === undefined) return null;
       const url = found.urls[0]!;
-      return { url, fetch: found.neighbour.fetchFor(person), isDormant: () => isStillDormant(url) };
+      return {
+        url,
+        fetch: found.neighbour.fetchFor(person),
+        isDormant: async () => (await stateOf(url)).kind === "dormant",
+        heldState: () => stateOf(url),
+      };
     };
     const registryClient = (isDecoding: boolean): RegistryClient | null => {
       const found = known.get("registry");
