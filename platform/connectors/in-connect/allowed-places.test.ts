@@ -17,7 +17,7 @@ mkdirSync(data);
 mkdirSync(secret);
 writeFileSync(join(secret, "key"), "");
 // On Windows, only this kind of link needs no administrator.
-symlinkSync(secret, join(data, "link"), "junction");
+if (!isWine) symlinkSync(secret, join(data, "link"), "junction");
 
 const plugins = new PluginTable(connectors);
 /** The names of the settings that are refused when a connector with this configuration is created. */

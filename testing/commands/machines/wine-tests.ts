@@ -49,6 +49,8 @@ export async function runTestsUnderWine(wine: Wine, filters: readonly string[]):
   await mustRun("npm", ["ci", "--prefer-offline", ...npmTarget("win32", "x64")], { cwd: root });
   bypassLinks(root);
   if (!(await wine.node(["tools/build/build.mjs"], root))) return false;
+  // The modules that CI has transformed for Linux are of no use here.
+  delete process.env.BLUMFELD_MODULES_FOLDER;
   const vitest = ["node_modules/vitest/vitest.mjs", "run", "--config", "wine.config.ts", "--project", "quick-*"];
   return wine.node([...vitest, ...filters], root, 3_600_000);
 }
