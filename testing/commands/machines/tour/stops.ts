@@ -17,7 +17,8 @@ async function write(cluster: Cluster, name: string, values: string[], options: 
 
 /** The values of a topic from its beginning up to `last`. */
 async function readUpTo({ bootstrapServers }: Cluster, name: string, last: string): Promise<string[]> {
-  await using consumer = new Consumer({ bootstrapServers });
+  // Retention may remove the first records while they are read.
+  await using consumer = new Consumer({ bootstrapServers, autoOffsetReset: "earliest" });
   await consumer.assignTopics([name], "beginning");
   const values: string[] = [];
   for await (const { value } of consumer) {
