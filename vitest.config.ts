@@ -24,6 +24,7 @@ const notQuick = [...excluded, ...long, ...system];
  * measure its memory, replace a module, a method or the clock, or make Vitest load all modules again.
  */
 const apart = [
+  "apps/cli/commands/fixture.test.ts",
   "apps/console/page/lib/first-answers.test.ts",
   "apps/console/page/records/reader.test.ts",
   "apps/kafka-tools/commands/kafka-streams-groups.test.ts",
@@ -32,6 +33,8 @@ const apart = [
   "apps/server/schema-validation/stuck-check.test.ts",
   "broker/metadata/bootstrap-snapshot.test.ts",
   "host/disk/file-lock.test.ts",
+  "host/disk/lock-liveness.test.ts",
+  "host/disk/private-files.test.ts",
   "client/share/acquired-records.test.ts",
 ];
 /**

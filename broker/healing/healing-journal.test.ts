@@ -62,3 +62,18 @@ test("each outage of the disk is reported once, and the latest 200 repairs stay 
   for (let sinceMs = 0; sinceMs <= 200; sinceMs++) journal.add({ sinceMs } as ReportedRange);
   expect([journal.recent()[0], start().recent()]).toEqual([{ sinceMs: 1 }, []]);
 });
+
+test.each([
+  ["nothing was deferred", false, "/two", 0],
+  ["the disk fails", true, "/gone", 1],
+  ["no directory is left", true, null, 0],
+])("closing stores nothing if %s", (_, isDeferred, directory, warningCount) => {
+  const { directories, disk, logger, start } = broker();
+  const journal = start();
+  if (isDeferred) journal.saveAtClose();
+  if (directory === null) directories.pop();
+  else directories[1]!.path = directory;
+  journal.close();
+  journal.close();
+  expect([disk.status(path), logger.warn.mock.calls.length]).toEqual([null, warningCount]);
+});

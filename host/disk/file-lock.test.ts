@@ -1,6 +1,5 @@
-// Tests a process that cannot use the operating system's lock. It has to tell from the lock file alone whether another process holds the lock. This must also
-// work if the other process does use the operating system's lock.
-import { fstatSync, mkdtempSync, openSync, readFileSync, rmSync, utimesSync, writeFileSync } from "node:fs";
+// Tests a failure after the operating system has given the lock.
+import { fstatSync, mkdtempSync, openSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
@@ -14,12 +13,9 @@ beforeEach(() => {
   root = mkdtempSync(join(tmpdir(), "blumfeld-lock-"));
 });
 afterEach(() => {
-  vi.useRealTimers();
   vi.restoreAllMocks();
   rmSync(root, { recursive: true });
 });
-
-const elsewhere = `${process.pid} 12345 another-boot/pid:[1]`;
 
 test("the system's lock is given up if the file cannot be written", () => {
   const path = join(root, ".lock");
@@ -28,74 +24,4 @@ test("the system's lock is given up if the file cannot be written", () => {
   vi.mocked(takeKernelLock).mockReturnValueOnce({ descriptor });
   expect(() => takeLock(path)).toThrow(".lock");
   expect(() => fstatSync(descriptor)).toThrow("EBADF");
-});
-
-test("a holder of the system's lock that died in another container is found dead", () => {
-  const path = join(root, ".lock");
-  writeFileSync(path, `${elsewhere} kernel touched\n`);
-  const lock = takeLock(path);
-  expect(lock).not.toBeNull();
-  lock!.release();
-});
-
-test("a holder of the system's lock in another container lives while it touches the file, or if it is of a version that never did", () => {
-  const path = join(root, ".lock");
-  writeFileSync(path, `${elsewhere} kernel\n`);
-  expect(takeLock(path)).toBeNull();
-  writeFileSync(path, `${elsewhere} kernel touched\n`);
-  // `takeLock` waits for a sign that the lock's owner is alive: the owner touches the lock file regularly. Here the mocked wait touches it instead.
-  let at = 1;
-  const waiting = vi.spyOn(Atomics, "wait").mockImplementation(() => {
-    utimesSync(path, at, at++);
-    return "timed-out";
-  });
-  expect(takeLock(path)).toBeNull();
-  waiting.mockRestore();
-});
-
-test("a quiet holder in another container lives if it responds to a question", () => {
-  const path = join(root, ".lock");
-  const respond = (): void => writeFileSync(path, `${elsewhere} kernel asked\n`);
-  respond();
-  const waiting = vi.spyOn(Atomics, "wait").mockImplementation(() => {
-    respond();
-    return "timed-out";
-  });
-  expect(takeLock(path)).toBeNull();
-  waiting.mockReturnValue("timed-out");
-  takeLock(path)!.release();
-});
-
-test("without waiting, the silence of a quiet holder counts from the question on", () => {
-  const path = join(root, ".lock");
-  writeFileSync(path, `${elsewhere} kernel asked\n`);
-  utimesSync(path, 1, 1);
-  expect(takeLock(path, 600_000)).toBeNull();
-  utimesSync(path, 1, 1);
-  takeLock(path, 600_000)!.release();
-});
-
-test("a silent holder is dead although another program has its process id", () => {
-  const path = join(root, ".lock");
-  const first = takeLock(path)!;
-  const place = readFileSync(path, "latin1").split(" ")[2];
-  first.release();
-  writeFileSync(path, `${process.ppid}  ${place}`);
-  // Until the silence is long, the holder may only be suspended.
-  const minuteAgo = new Date(Date.now() - 60_000);
-  utimesSync(path, minuteAgo, minuteAgo);
-  expect(takeLock(path)).toBeNull();
-  expect(takeLock(path, 600_000)).toBeNull();
-  utimesSync(path, 1, 1);
-  takeLock(path, 600_000)!.release();
-});
-
-test("a holder fails when another process has taken its lock", () => {
-  vi.useFakeTimers();
-  const path = join(root, ".lock");
-  const lock = takeLock(path)!;
-  vi.advanceTimersToNextTimer();
-  writeFileSync(path, `${elsewhere}\n`);
-  expect(() => vi.advanceTimersToNextTimer()).toThrow(`has taken over the lock ${path}`);
-  lock.release();
 });

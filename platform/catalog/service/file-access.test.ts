@@ -1,7 +1,9 @@
 // Amazon's own library signs the requests.
 
 import { VirtualTime } from "@blumfeld/host/simulated";
+import { fileRulesOf } from "@blumfeld/host/system";
 import type { HttpRequest } from "@blumfeld/service";
+import { useFileRules } from "@blumfeld/testing/support/file-rules.ts";
 import { Sha256 } from "@smithy/core/checksum";
 import { SignatureV4 } from "@smithy/signature-v4";
 import { expect, test } from "vitest";
@@ -119,4 +121,23 @@ test("a table whose folder holds another table gets no key", async () => {
   const { keysFor, table } = await lab("read");
   table(["shop", "inner"], "orders/inner");
   expect(await keysFor()).toEqual({});
+});
+
+test.each(["1.metadata.json::$DATA", "00001-~1.JSO", "nul/a", "a "])(
+  "Windows refuses an upload to %j",
+  async (name) => {
+    const { use } = await lab("read", "write");
+    useFileRules(fileRulesOf("linux"));
+    await use("write", `orders/${name}`);
+    useFileRules(fileRulesOf("win32"));
+    await expect(use("write", `orders/${name}`)).rejects.toThrow("does not allow the name");
+    await use("read", `orders/${name}`);
+    await use("write", "orders/./data/day=1/a.parquet");
+  },
+);
+
+test.each(["1.METADATA.JSON", "1.metadata.jſon", "_OWNER"])("%s counts as a file of the catalog", async (name) => {
+  const { use } = await lab("read", "write");
+  await expect(use("write", `orders/${name}`)).rejects.toThrow("Only the catalog writes");
+  await use("read", `orders/${name}`);
 });

@@ -117,3 +117,15 @@ test.each(["t", "shop/eu/t"])("the table in the folder %s is found in a moved wa
   parts.files.set(`file:///lake/${folder}/metadata/1.json`, Buffer.from("{}"));
   expect(await warehouse.movedLocationOf(entry)).toBe(`file:///lake/${folder}`);
 });
+
+test.each([
+  ["is registered", "file:///old/t", { isRegistered: true }],
+  ["is in a bucket", "s3://old/t", {}],
+  ["is in the warehouse", "file:///lake/shop/t", {}],
+  ["has its metadata elsewhere", "file:///old/t", { "metadata-location": "file:///old/u/1.json" }],
+])("a table that %s has not moved to a folder with its name", async (_, location, more) => {
+  const { parts, warehouse } = await open();
+  parts.files.set("file:///lake/t/1.json", Buffer.from("{}"));
+  const entry = { location, "metadata-location": `${location}/1.json`, ...more } as TableEntry;
+  expect(await warehouse.movedLocationOf(entry)).toBeNull();
+});

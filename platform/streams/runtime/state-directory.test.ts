@@ -1,6 +1,8 @@
+import { DiskError } from "@blumfeld/core/base";
 import { MemoryDisk } from "@blumfeld/host/disk";
+import { useFileRules } from "@blumfeld/testing/support/file-rules.ts";
 import { DesktopDisk } from "@blumfeld/testing/support/log/desktop-disk.ts";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { StateDirectory } from "./state-directory.ts";
 
 async function openAll(disk: MemoryDisk, ...stores: string[]): Promise<void> {
@@ -54,4 +56,22 @@ test("a store may have the name of the task's own file", async () => {
   await directory.open("0_0", "last-used", "disk", false).close();
   directory.markComplete("0_0", 7);
   expect(directory.lastUsedMs("0_0")).toBe(7);
+});
+
+test.each([
+  [true, "EPERM", undefined],
+  [true, "EIO", "EIO"],
+  [false, "EPERM", "EPERM"],
+])("unused state stays for the next clean-up if its rename fails (%#)", async (pinsOpenFiles, code, thrown) => {
+  useFileRules({ pinsOpenFiles });
+  const disk = new MemoryDisk();
+  const directory = new StateDirectory("/state", "app", disk);
+  await directory.open("0_0", "totals", "disk", false).close();
+  directory.markComplete("0_0", 7);
+  vi.spyOn(disk, "rename").mockImplementationOnce((path) => {
+    throw new DiskError(code, path, "rename");
+  });
+  const cleanUp = () => directory.removeUnused(() => false, Number.POSITIVE_INFINITY).catch((error) => error.code);
+  expect([await cleanUp(), directory.lastUsedMs("0_0")]).toEqual([thrown, 7]);
+  expect([await cleanUp(), directory.lastUsedMs("0_0")]).toEqual([undefined, null]);
 });
