@@ -94,7 +94,8 @@ test("an unfinished promotion and an outage are reported when they last, and end
     await setFollows(target, [{ name: "a", follows: topic!.follows.replace("cluster", "promoting") }]);
     expect([await subjectsAfter(0), await subjectsAfter(30_000)]).toEqual([[], ["promoting"]]);
     sites.east.nodes[0]!.kill();
-    expect(await subjectsAfter(0)).toEqual(["promoting"]);
+    // The loop of the records waits up to four seconds for metadata before it fails.
+    expect([await subjectsAfter(0), await subjectsAfter(0)]).toEqual([["promoting"], ["promoting"]]);
     expect(await subjectsAfter(30_000)).toEqual(expect.arrayContaining(["failing:records", "failing:topics"]));
     await subjectsAfter(30_000);
     await standby.close();
