@@ -36,6 +36,7 @@ const apart = [
   "host/disk/lock-liveness.test.ts",
   "host/disk/private-files.test.ts",
   "client/share/acquired-records.test.ts",
+  "platform/sql/connectors/iceberg/checkpointed-table.test.ts",
 ];
 /**
  * The same for the system tests. The hostile suite measures the CPU time and the memory of its process, so V8 keeps its
