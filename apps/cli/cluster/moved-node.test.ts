@@ -1,3 +1,4 @@
+import { tmpdir } from "node:os";
 import { MemoryDisk } from "@blumfeld/host/disk";
 import { expect, test } from "vitest";
 import { followMovedNode } from "./moved-node.ts";
@@ -38,4 +39,11 @@ test.each([
 
 test.each([null, old])("without a recorded path, the user decides which data counts (%#)", (other) => {
   expect(() => followMovedNode(diskWith(old, null, other), file, own)).toThrow(`${old}, but the node also has data`);
+});
+
+test("a start by another path to the same folder does not hide a later move", () => {
+  const stored = tmpdir().replaceAll("\\", "/");
+  const disk = diskWith(stored, null, null);
+  expect(followMovedNode(disk, file, `${stored}/.`)).toBeNull();
+  expect(followMovedNode(disk, file, own)).toBe(stored);
 });

@@ -15,7 +15,8 @@ export function followMovedNode(disk: Disk, propertiesFile: string, directory: s
   const stored = logDirsOf(text) ?? directory;
   const lastPathFile = `${dirname(propertiesFile)}/${lastPathName}`;
   const lastPath = textOf(disk, lastPathFile);
-  const hasUnusedData = stored !== directory && disk.status(`${directory}/meta.properties`) !== null;
+  const isInPlace = stored === directory || isSameFolder(stored, directory);
+  const hasUnusedData = !isInPlace && disk.status(`${directory}/meta.properties`) !== null;
   if (hasUnusedData && lastPath === null && mayHaveMoved(disk, propertiesFile, stored, directory))
     throw new CliFailure(
       `${propertiesFile} has log.dirs=${stored}, but the node also has data in ${directory}`,
@@ -27,7 +28,8 @@ export function followMovedNode(disk: Disk, propertiesFile: string, directory: s
     const line = formatProperties([["log.dirs", directory]]).trimEnd();
     disk.writeFileAtomic(propertiesFile, Buffer.from(text.replace(/^[ \t]*log\.dirs[ \t=:].*/gm, () => line)));
   }
-  if (lastPath !== directory) disk.writeFileAtomic(lastPathFile, Buffer.from(directory));
+  const ownPath = isInPlace ? stored : directory;
+  if (lastPath !== ownPath) disk.writeFileAtomic(lastPathFile, Buffer.from(ownPath));
   return hasMoved ? stored : null;
 }
 
@@ -38,12 +40,12 @@ function mayHaveMoved(disk: Disk, propertiesFile: string, stored: string, direct
   if (stored.includes(",") || ending(stored) !== ending(directory)) return false;
   if (disk.status(stored) === null) return true;
   const original = textOf(disk, `${dirname(stored)}/${basename(propertiesFile)}`);
-  return logDirsOf(original ?? "") === stored && !isSameFolder(stored, directory);
+  return logDirsOf(original ?? "") === stored;
 }
 
 /** A link may lead to the same folder. */
 function isSameFolder(one: string, other: string): boolean {
-  return existsSync(one) && realpathSync.native(one) === realpathSync.native(other);
+  return existsSync(one) && existsSync(other) && realpathSync.native(one) === realpathSync.native(other);
 }
 
 function logDirsOf(text: string): string | undefined {

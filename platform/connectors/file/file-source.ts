@@ -6,6 +6,7 @@ import { dirname } from "node:path";
 import {
   defineSource,
   pluginSetting,
+  RetriableError,
   type SourceOffset,
   type SourceRecord,
   type SourceTask,
@@ -234,9 +235,9 @@ class FileSourceTask implements SourceTask {
         throw new Error("standard input cannot be read on a system without /dev/fd, such as Windows; set 'file'");
       const problem = movedProjectProblem(file);
       if (problem !== null) throw new Error(problem);
-      // A rotated file comes back, but rotation does not remove its folder.
+      // A rotated file comes back, but rotation does not remove its folder. That may be a mount that comes late.
       if (position > 0 && !existsSync(dirname(file)))
-        throw new Error(
+        throw new RetriableError(
           `${file} was read up to byte ${position}, but its folder no longer exists; restore it, or set 'file' to the new path`,
         );
       if (!this.#hasWarned) logger.warn({ connector, file }, "the file does not exist yet");

@@ -155,7 +155,10 @@ export class FileSink<Each extends FileRecord = Uint8Array> implements Sink {
     if (problem !== null) throw new SqlError("run", problem);
     // A reader may take the table's folder away. If its parent is gone too, the project was moved or is not mounted.
     if (state !== null && (state.path ?? path) === path && !existsSync(dirname(path)))
-      throw new SqlError("run", `the job's folder ${path} no longer exists; restore it, or change the table's 'path'`);
+      throw new SqlError(
+        "run",
+        `the job's folder ${path} no longer exists; restore or create it, or change the table's 'path'`,
+      );
     await this.#makeFolder(path);
     this.#number = state?.number ?? 0;
     this.#complete = state?.complete.map((file) => join(path, file)) ?? [];
