@@ -9,6 +9,7 @@ import { onlyAtTerminal, type ShowProgress, withProgress } from "../base/progres
 import { counted } from "../sql/result-text.ts";
 import { warn } from "../sql/run-statements.ts";
 import { readScript } from "../sql/script.ts";
+import type { ScriptPlan } from "../sql/script-plan.ts";
 import type { Script } from "../sql/statement-failure.ts";
 import { progressText } from "./description-text.ts";
 import { ksqlFailure } from "./failure.ts";
@@ -40,6 +41,26 @@ export async function runApply(io: CliIo, file: string, flags: ApplyFlags): Prom
   await apply(io, await clientOf(io, flags), { ...script, text: withoutContinuations(script.text) }, flags);
 }
 
+/** Asks the server for a script's plan. It prints and changes nothing. */
+export async function planKsqlScript(io: CliIo, file: string | Script, flags: ApplyFlags): Promise<ScriptPlan> {
+  const script = typeof file === "string" ? await readScript(io, file) : file;
+  const client = await clientOf(io, flags);
+  const steps = await stepsOf(client, { ...script, text: withoutContinuations(script.text) }, flags);
+  return {
+    steps: steps.map(({ action, subject, warnings }) => ({
+      subject,
+      action,
+      text: actionTexts[action],
+      isChange: action !== "unchanged",
+      warnings,
+    })),
+    needsYes: steps.some(needsYes),
+    async apply() {
+      for (const step of steps) await carryOut(io, client, step, flags);
+    },
+  };
+}
+
 export async function runRebuild(io: CliIo, name: string, flags: ApplyFlags): Promise<void> {
   const client = await clientOf(io, flags);
   const queries = await queriesNamed(client, name);
@@ -56,19 +77,24 @@ export async function runRebuild(io: CliIo, name: string, flags: ApplyFlags): Pr
   await apply(io, client, { file: null, text }, flags);
 }
 
-async function apply(io: CliIo, client: KsqlClient, script: Script, flags: ApplyFlags): Promise<void> {
+const needsYes = ({ action, warnings }: PlanStep): boolean => action === "drop" || warnings.length > 0;
+
+function stepsOf(client: KsqlClient, script: Script, flags: ApplyFlags): Promise<readonly PlanStep[]> {
   if (flags.allowLoss === true) client.properties.set("blumfeld.ksql.rebuild.allow.loss", "true");
-  const steps = await client.plan(script.text).catch((error: unknown) => {
+  return client.plan(script.text).catch((error: unknown) => {
     // A message with a place counts its lines from the script's beginning.
     const refused = error instanceof KsqlFailure && !/^line \d/.test(error.message) ? error.statementText : null;
     const start = Math.max(0, script.text.indexOf(refused?.replace(/;$/, "").trim() ?? ""));
     throw ksqlFailure(script.text, error, { script, start });
   });
+}
+
+async function apply(io: CliIo, client: KsqlClient, script: Script, flags: ApplyFlags): Promise<void> {
+  const steps = await stepsOf(client, script, flags);
   const rows = steps.map(({ action, subject }) => [subject, actionTexts[action]]);
   if (flags.json !== true) io.out(`${table(["what", "plan"], rows)}\n\n`);
   for (const warning of steps.flatMap(({ warnings }) => warnings)) warn(io, warning);
-  const needsYes = steps.some(({ action, warnings }) => action === "drop" || warnings.length > 0);
-  const isApplied = flags.dryRun !== true && (!needsYes || flags.yes === true);
+  const isApplied = flags.dryRun !== true && (!steps.some(needsYes) || flags.yes === true);
   if (isApplied) for (const step of steps) await carryOut(io, client, step, flags);
   const count = steps.filter(({ action }) => action !== "unchanged").length;
   report(io, flags, { isApplied, steps }, () =>

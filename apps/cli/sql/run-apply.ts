@@ -14,6 +14,7 @@ import { gatewayOf } from "./gateway-address.ts";
 import { counted } from "./result-text.ts";
 import { warn } from "./run-statements.ts";
 import { readScript, statementsOf } from "./script.ts";
+import type { ScriptPlan } from "./script-plan.ts";
 import { type Script, statementFailure } from "./statement-failure.ts";
 
 interface ApplyFlags extends ConnectionFlags {
@@ -42,31 +43,57 @@ const actionTexts: Readonly<Record<string, string>> = {
   rebuild: "rebuild beside the running job",
 };
 
+const textOf = ({ action, reason }: Step): string =>
+  (actionTexts[action] ?? action) + (reason ? `, because ${reason}` : "");
+
+const isChange = ({ action, outdatedId }: Step): boolean => action !== "unchanged" || outdatedId !== null;
+
 const columns: readonly Column<Step>[] = [
   { title: "JOB", cell: ({ job }) => job },
-  {
-    title: "PLAN",
-    cell: ({ action, reason }) => (actionTexts[action] ?? action) + (reason ? `, because ${reason}` : ""),
-  },
+  { title: "PLAN", cell: textOf },
 ];
 
-export async function runApply(io: CliIo, file: string, flags: ApplyFlags): Promise<void> {
-  const script = await readScript(io, file);
+/** Asks the gateway for a script's plan. It prints and changes nothing. */
+export async function planSqlScript(io: CliIo, file: string | Script, flags: ApplyFlags): Promise<ScriptPlan> {
+  const { carryOut, planned } = await planOf(io, file, flags);
+  return {
+    steps: planned.map((step) => ({
+      subject: step.job,
+      action: step.action,
+      text: textOf(step),
+      isChange: isChange(step),
+      warnings: step.warnings,
+    })),
+    needsYes: planned.some(({ warnings }) => warnings.length > 0),
+    apply: async () => void (await carryOut()),
+  };
+}
+
+async function planOf(io: CliIo, file: string | Script, flags: ApplyFlags) {
+  const script = typeof file === "string" ? await readScript(io, file) : file;
   statementsOf(script);
   const gateway = await gatewayOf(io, flags);
   const settings = parsePairs("--set", flags.set);
   await requireOwnGateway(gateway);
-  let steps = await runScript(gateway, script, { ...settings, "blumfeld.apply": "plan" });
+  const planned = await runScript(gateway, script, { ...settings, "blumfeld.apply": "plan" });
+  async function carryOut(): Promise<Step[]> {
+    const steps = await runScript(gateway, script, { ...settings, "blumfeld.apply": "run" });
+    for (const step of steps)
+      await withProgress(io, step.job, (show) => swap(gateway, step, show), onlyAtTerminal(io, flags));
+    return steps;
+  }
+  return { planned, carryOut };
+}
+
+export async function runApply(io: CliIo, file: string, flags: ApplyFlags): Promise<void> {
+  const { carryOut, planned } = await planOf(io, file, flags);
+  let steps = planned;
   if (flags.json !== true && steps.length > 0) io.out(`${textTable(columns, steps)}\n`);
   const warnings = steps.flatMap((step) => step.warnings);
   for (const warning of warnings) warn(io, warning);
   const isApplied = flags.dryRun !== true && (warnings.length === 0 || flags.yes === true);
-  if (isApplied) {
-    steps = await runScript(gateway, script, { ...settings, "blumfeld.apply": "run" });
-    for (const step of steps)
-      await withProgress(io, step.job, (show) => swap(gateway, step, show), onlyAtTerminal(io, flags));
-  }
-  const count = steps.filter(({ action, outdatedId }) => action !== "unchanged" || outdatedId !== null).length;
+  if (isApplied) steps = await carryOut();
+  const count = steps.filter(isChange).length;
   report(io, flags, { isApplied, steps }, () =>
     isApplied && count > 0 ? `Applied ${counted(count, "change")}.\n` : "No job was changed.\n",
   );

@@ -1,0 +1,17 @@
+// The plan for a script of SQL or ksqlDB, in the form that `blum apply` shows and carries out.
+
+export interface ScriptStep {
+  readonly subject: string;
+  readonly action: string;
+  /** The action in words, with its reason. */
+  readonly text: string;
+  readonly isChange: boolean;
+  readonly warnings: readonly string[];
+}
+
+export interface ScriptPlan {
+  readonly steps: readonly ScriptStep[];
+  readonly needsYes: boolean;
+  /** Carries the plan out. Even a plan without changes waits for the rebuilds that an interrupted run has begun. */
+  apply(): Promise<void>;
+}
