@@ -13,6 +13,7 @@ export {
   type CreatedAcl,
   type DeletedAcls,
 } from "./admin/acls.ts";
+export type { TopicGrowth } from "./admin/added-partitions.ts";
 export { Admin, type RequestTarget } from "./admin/admin.ts";
 export type { CallOptions, ItemResult, RequestForm } from "./admin/calls.ts";
 export type {

@@ -13,6 +13,7 @@ import { ClusterClient } from "../connection/cluster-client.ts";
 import { type ClientOptions, checkOptionNames } from "../connection/options.ts";
 import { type LogPart, type LogReadOptions, type LogRequest, readLogs } from "../log/log-reading.ts";
 import * as acls from "./acls.ts";
+import { startAddedPartitions, type TopicGrowth } from "./added-partitions.ts";
 import { AdminCalls, type CallOptions, type ItemResult, type RequestForm, throwItem } from "./calls.ts";
 import * as cluster from "./cluster.ts";
 import * as configs from "./configs.ts";
@@ -40,10 +41,12 @@ export type RequestTarget = "any" | "controller" | { readonly nodeId: number } |
 export class Admin implements AsyncDisposable {
   readonly #cluster: ClusterClient;
   readonly #calls: AdminCalls;
+  readonly #options: ClientOptions;
 
   /** Connects at the first call. Throws KafkaError CLIENT_INVALID_OPTION if an option is invalid. */
   constructor(options: ClientOptions) {
     checkOptionNames(options, {});
+    this.#options = options;
     this.#cluster = new ClusterClient(options, { allowAutoTopicCreation: false, topicIdleMsMax: 300_000 });
     this.#calls = new AdminCalls(this.#cluster);
   }
@@ -355,6 +358,14 @@ export class Admin implements AsyncDisposable {
     options: CallOptions = {},
   ): Promise<(TopicPartitionInput & ItemResult)[]> {
     return groups.alterGroupOffsets(this.#calls, groupId, offsets, options);
+  }
+
+  /**
+   * Lets a group of any client read added partitions from the beginning. Offsets that it has there stay. If the group
+   * has members, this needs the permission to write the transactional id `GROUP.added-partitions`.
+   */
+  startAddedPartitions(groupId: string, growth: TopicGrowth, options: CallOptions = {}): Promise<void> {
+    return startAddedPartitions(this.#calls, this.#options, groupId, growth, options);
   }
 
   /** Deletes a group's committed offsets. */

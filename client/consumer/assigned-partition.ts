@@ -109,6 +109,14 @@ export class AssignedPartition {
   isHeld = false;
   /** Whether the program no longer subscribes to the topic. The partition stays until the group has rebalanced. */
   isUnsubscribed = false;
+  /** Whether the partition was added to its topic while this member was subscribed. */
+  isAdded = false;
+  /** The metadata for commits, as long as an added partition has to wait for the earlier ones. */
+  growthMark: string | null = null;
+  /** Batches from this offset on are not buffered yet, because older records of their keys may not be done. */
+  fetchLimit = Number.POSITIVE_INFINITY;
+  /** The position at which a loop with the option `until` has stopped reading. */
+  loopEnd: number | null = null;
   generation = 0;
   isFetching = false;
   notBeforeMs = 0;
@@ -286,19 +294,19 @@ export class AssignedPartition {
     origin = trustedOrigin,
   ): number | CorruptBatchError {
     this.progress = progress;
-    if (buffer.length === 0) return 0;
+    if (buffer.length === 0 || this.fetchOffset >= this.fetchLimit) return 0;
     const order = origin.checksOrder ? fetchedOrder(buffer, this.requestOffset, progress.highWatermark) : null;
     let at = 0;
     let next = this.fetchOffset;
     for (;;) {
       const size = wholeSizeAt(buffer, at, order?.sizeBytes);
-      if (size < 0) break;
+      if (size < 0 || next >= this.fetchLimit) break;
       const epoch = leaderEpochAt(buffer, at);
       if (epoch <= origin.leaderEpochMax && !isEpochAboveNext(buffer, at)) this.epochs.note(epoch, next);
       next = storedNextOffset(buffer, at);
       at += size;
     }
-    const misplacedAt = order?.isMisplaced ? at : -1;
+    const misplacedAt = order?.isMisplaced && next < this.fetchLimit ? at : -1;
     if (misplacedAt >= 0) {
       this.isOverlapping ||= at > 0;
       next = Math.max(next, this.fetchOffset);

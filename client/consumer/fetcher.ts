@@ -202,6 +202,7 @@ export class Fetcher {
       partition.notBeforeMs = this.#cluster.context.clock.monotonicMs() + this.#cluster.context.options.retryBackoffMs;
       return false;
     }
+    if (partition.fetchOffset >= partition.fetchLimit) return false;
     const { bufferBytes, partitionBufferBytes } = this.#options;
     const chunksMax = Math.max(chunksMin, bufferBytes / bufferBytesPerChunk / this.partitions.size);
     return partition.bufferedBytes < partitionBufferBytes && partition.chunkCount < chunksMax;

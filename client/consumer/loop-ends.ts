@@ -35,8 +35,10 @@ export class LoopEnds {
   }
 
   /** Later records, which may have arrived after the loop began, stay in the partition's buffer. */
-  mayTake({ key, position }: AssignedPartition): boolean {
-    return position < (this.#endsByKey.get(key) ?? Number.MAX_SAFE_INTEGER);
+  mayTake(partition: AssignedPartition): boolean {
+    const isBeforeEnd = partition.position < (this.#endsByKey.get(partition.key) ?? Number.MAX_SAFE_INTEGER);
+    if (!isBeforeEnd) partition.loopEnd = partition.position;
+    return isBeforeEnd;
   }
 
   get isReached(): boolean {

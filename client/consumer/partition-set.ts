@@ -110,6 +110,18 @@ export class PartitionSet {
     this.wake();
   }
 
+  /** A second set on the same connections, to look into a partition without the program noticing it. */
+  newProbe(): PartitionSet {
+    return new PartitionSet(this.#cluster, {
+      ...this.#options,
+      autoOffsetReset: "earliest",
+      autoOffsetResetByTopic: new Map(),
+      onGap: undefined,
+      onCopy: undefined,
+      onGivenUp: undefined,
+    });
+  }
+
   close(): Promise<void> {
     this.#isClosed = true;
     return this.fetcher.close();
@@ -190,9 +202,11 @@ export class PartitionSet {
     offsetOf: (partition: AssignedPartition) => number,
   ): CommittedOffset[] {
     return partitions.flatMap((assigned) => {
-      const { epochs, partition, topic } = assigned;
+      const { epochs, growthMark, partition, topic } = assigned;
       const offset = offsetOf(assigned);
-      return offset < 0 ? [] : [{ topic, partition, offset, leaderEpoch: epochs.before(offset) }];
+      if (offset < 0) return [];
+      const committed = { topic, partition, offset, leaderEpoch: epochs.before(offset) };
+      return [growthMark === null ? committed : { ...committed, metadata: growthMark }];
     });
   }
 
@@ -258,7 +272,7 @@ export class PartitionSet {
     partition.isStarting = false;
     const target = this.fetcher.resetTarget(partition.topic);
     // `target` is null if `autoOffsetReset` is "none". The program then has to call `seek`; otherwise its next read throws an error.
-    if (target !== null) partition.requireReset(target);
+    if (target !== null) partition.requireReset(partition.isAdded && target === "latest" ? "earliest" : target);
   }
 
   /** Drops the partition's position and its buffered records. The caller has to set a new position. */

@@ -37,6 +37,8 @@ interface TopicState {
   info: TopicInfo | null;
   readonly sticky: StickyPartition;
   roundRobin: number;
+  /** The number of partitions with which the last key was placed; 0 before the first. */
+  keyedCount: number;
   readonly queues: PartitionQueue[];
   /** Calls that wait for the topic's metadata. */
   readonly waiting: Waiting[];
@@ -268,7 +270,9 @@ export class Accumulator {
       clientError(
         "CLIENT_BUFFER_FULL",
         `there was no room for a record of topic ${topic.name} within ${this.#options.blockMsMax} ms: ` +
-          `${this.bufferedBytes} of bufferBytes=${this.#options.bufferBytes} are in use`,
+          ([...this.#topics.values()].some((each) => this.#isGrowing(each))
+            ? "a topic has got more partitions, and its earlier records are not acknowledged yet"
+            : `${this.bufferedBytes} of bufferBytes=${this.#options.bufferBytes} are in use`),
       ),
     );
     this.#listener.onPressure();
@@ -278,7 +282,7 @@ export class Accumulator {
 
   /**
    * Puts the record at `index` into a batch, with the records before `end` that continue its series, or refuses it if it is invalid. Returns how many records
-   * were dealt with: 0 if the buffer has no space.
+   * were dealt with: 0 if the buffer has no space, or if the record has to wait for earlier batches.
    */
   #tryAppend(
     topic: TopicState,
@@ -309,6 +313,10 @@ export class Accumulator {
     }
     const timestamp = record.timestamp ?? (Number.isNaN(this.#nowMs) ? this.#context.clock.wallMs() : this.#nowMs);
     const isSticky = record.partition === undefined && !hasKey(record.key);
+    if (!isSticky && record.partition === undefined) {
+      if (this.#isGrowing(topic)) return 0;
+      topic.keyedCount = topic.info!.partitions.length;
+    }
     let partition: number | null;
     try {
       partition = this.#partitionOf(topic, record);
@@ -428,6 +436,13 @@ export class Accumulator {
     this.#bytesFree -= more;
   }
 
+  /** Whether a key's next record could overtake an unacknowledged one, because the key may have a new partition. */
+  #isGrowing({ info, keyedCount, name }: TopicState): boolean {
+    if (keyedCount === 0 || info === null || info.partitions.length <= keyedCount) return false;
+    for (const batch of this.#incomplete) if (batch.topic === name) return true;
+    return false;
+  }
+
   #partitionOf(topic: TopicState, record: ProducerRecord): number | null {
     const count = topic.info!.partitions.length;
     if (record.partition !== undefined) {
@@ -469,6 +484,7 @@ export class Accumulator {
       info: this.#metadata.topic(name) ?? null,
       sticky: new StickyPartition(this.#context.random, batchBytes, partitionerAdaptive),
       roundRobin: this.#context.random.uint32() % 1024,
+      keyedCount: 0,
       queues: [],
       waiting: [],
       isLoading: false,

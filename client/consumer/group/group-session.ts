@@ -6,6 +6,7 @@ import { type TopicPartitionInput, topicNameOf } from "../../base/records.ts";
 import type { ClusterClient } from "../../connection/cluster-client.ts";
 import type { AssignedPartition } from "../assigned-partition.ts";
 import type { PartitionSet } from "../partition-set.ts";
+import { AddedPartitions } from "./added-partitions.ts";
 import { type CommittedOffset, fetchCommitted } from "./group-offsets.ts";
 import { NegotiatedMembership } from "./negotiated-membership.ts";
 import { OffsetCommitter } from "./offset-committer.ts";
@@ -37,13 +38,14 @@ export class GroupSession {
   readonly #partitions: PartitionSet;
   readonly #membership: NegotiatedMembership;
   readonly #rebalancer: Rebalancer;
+  readonly #added: AddedPartitions;
   readonly #isRunning: () => boolean;
   #subscription: Subscription | null = null;
   #topics: readonly string[] = [];
   #partitionCounts = "";
   #commitTimer: TimerHandle | null = null;
   #topicsTimer: TimerHandle | null = null;
-  #isAutoCommitted: boolean;
+  #commits: "automatic" | "transactional" | "manual";
   #isCommitDue = false;
   #stopListening: () => void = () => {};
 
@@ -54,7 +56,7 @@ export class GroupSession {
     this.#options = options;
     this.#partitions = partitions;
     this.#isRunning = isRunning;
-    this.#isAutoCommitted = options.autoCommit;
+    this.#commits = options.autoCommit ? "automatic" : "manual";
     const membership = new NegotiatedMembership(cluster, options, {
       topics: () => this.#currentTopics(),
       pattern: () => (isBrokerPattern(this.#subscription) ? this.#subscription.pattern : null),
@@ -67,7 +69,9 @@ export class GroupSession {
     this.#membership = membership;
     const isClassic = options.groupProtocol === "classic";
     this.committer = new OffsetCommitter({ cluster, partitions, membership, isClassic, isSubscribed, onCommitted });
-    this.starts = new StartOffsets(cluster, options.groupId, partitions, this.committer.stored, isSubscribed);
+    const { groupId } = options;
+    this.#added = new AddedPartitions({ cluster, groupId, partitions, isRunning, commits: () => this.#commits });
+    this.starts = new StartOffsets(cluster, groupId, partitions, this.committer.stored, isSubscribed, this.#added);
     this.#rebalancer = new Rebalancer({
       cluster,
       partitions,
@@ -80,6 +84,10 @@ export class GroupSession {
       markUnsubscribed: () => this.#markUnsubscribed(),
       settle,
     });
+  }
+
+  get #isAutoCommitted(): boolean {
+    return this.#commits === "automatic";
   }
 
   get isSubscribed(): boolean {
@@ -119,7 +127,7 @@ export class GroupSession {
    * after a later transaction's and move the offset back. Resolves when none is in flight.
    */
   stopAutoCommit(): Promise<void> {
-    this.#isAutoCommitted = false;
+    this.#commits = "transactional";
     this.#isCommitDue = false;
     this.#commitTimer?.cancel();
     return this.committer.idle();
@@ -242,11 +250,14 @@ export class GroupSession {
       await this.#cluster.metadata.refresh();
     }
     this.#partitionCounts = this.#countText();
+    this.#added.keepOnly(this.#topics);
+    this.#added.observe(this.#topics);
     return this.#topics;
   }
 
   /** Called when the metadata has changed. If a subscribed topic was created, deleted or got more partitions, the group has to divide the partitions again. */
   #onMetadata(): void {
+    this.#added.observe(this.#topics);
     if (this.#subscription === null || this.#membership.needsWork) return;
     const text = this.#countText();
     if (text === this.#partitionCounts) return;

@@ -4,6 +4,7 @@ import { KafkaError } from "../../base/errors.ts";
 import type { ClusterClient } from "../../connection/cluster-client.ts";
 import type { AssignedPartition } from "../assigned-partition.ts";
 import type { PartitionSet } from "../partition-set.ts";
+import type { AddedPartitions } from "./added-partitions.ts";
 import { type CommittedOffset, fetchCommitted } from "./group-offsets.ts";
 import type { StoredOffsets } from "./stored-offsets.ts";
 
@@ -20,6 +21,7 @@ export class StartOffsets {
   readonly #partitions: PartitionSet;
   readonly #stored: StoredOffsets;
   readonly #isSubscribed: () => boolean;
+  readonly #added: AddedPartitions;
 
   constructor(
     cluster: ClusterClient,
@@ -27,12 +29,14 @@ export class StartOffsets {
     partitions: PartitionSet,
     stored: StoredOffsets,
     isSubscribed: () => boolean,
+    added: AddedPartitions,
   ) {
     this.#cluster = cluster;
     this.#groupId = groupId;
     this.#partitions = partitions;
     this.#stored = stored;
     this.#isSubscribed = isSubscribed;
+    this.#added = added;
   }
 
   /** `assign` starts partitions before a run brings its copies, so those that have found no offset start again. */
@@ -66,6 +70,7 @@ export class StartOffsets {
 
   async #tryToStart(partitions: readonly AssignedPartition[]): Promise<void> {
     const generations = partitions.map(({ generation }) => generation);
+    if (partitions.some((partition) => this.#added.isUnknown(partition))) await this.#cluster.metadata.refresh();
     const found = await fetchCommitted(this.#cluster, this.#groupId, partitions);
     this.#copies?.onFetched?.(found.filter((offset) => offset !== null));
     const restored =
@@ -78,6 +83,7 @@ export class StartOffsets {
       if (copied !== undefined) partition.tracker.startOffset = copied;
       const committed = found[index] ?? null;
       if (committed !== null) this.#stored.onFetched(partition, committed);
+      if (this.#isSubscribed()) this.#added.onStart(partition, committed);
       this.#partitions.startCommitted(partition, committed);
     }
   }

@@ -1,0 +1,178 @@
+// Keeps each key's order when a topic gets more partitions: a record of an added partition is fetched only when the group
+// is done with what the earlier partitions, its parents, had before it. docs/design/partitions.md has the reasons.
+import { sleep, type Uuid } from "@blumfeld/core/base";
+import { KafkaError } from "../../base/errors.ts";
+import { type GrowthMark, growthMarkText, parseGrowthMark } from "../../base/growth-mark.ts";
+import { lookUpOffsets, offsetSpecs } from "../../base/offset-lookup.ts";
+import type { ClusterClient } from "../../connection/cluster-client.ts";
+import type { AssignedPartition } from "../assigned-partition.ts";
+import { type PartitionOffset, type PartitionSet, takeMessage } from "../partition-set.ts";
+import { type CommittedOffset, fetchCommitted } from "./group-offsets.ts";
+
+/** How long producers may still use the old number of partitions: the default age of their metadata, and a minute. */
+const switchMsMax = 360_000;
+const checkIntervalMs = 250;
+const checksBeforeWarning = 240;
+
+export interface AddedPartitionsContext {
+  readonly cluster: ClusterClient;
+  readonly groupId: string;
+  readonly partitions: PartitionSet;
+  /** How the members commit. "manual": they may never do it, so that nobody can wait for their offsets. */
+  commits(): "automatic" | "transactional" | "manual";
+  isRunning(): boolean;
+}
+
+interface TopicHistory {
+  readonly id: Uuid;
+  count: number;
+  readonly marks: GrowthMark[];
+}
+
+export class AddedPartitions {
+  readonly #context: AddedPartitionsContext;
+  readonly #topics = new Map<string, TopicHistory>();
+
+  constructor(context: AddedPartitionsContext) {
+    this.#context = context;
+  }
+
+  /** Notes how many partitions these subscribed topics have now. */
+  observe(topics: readonly string[]): void {
+    const { metadata } = this.#context.cluster;
+    for (const topic of topics) {
+      const info = metadata.topic(topic);
+      if (info === undefined || info.partitions.length === 0) continue;
+      const count = info.partitions.length;
+      const history = this.#topics.get(topic);
+      if (history?.id === info.id) this.#grow(history, count);
+      else this.#topics.set(topic, { id: info.id, count, marks: [] });
+    }
+  }
+
+  /** Forgets the topics to which the member no longer subscribes. */
+  keepOnly(topics: readonly string[]): void {
+    const kept = new Set(topics);
+    for (const topic of this.#topics.keys()) if (!kept.has(topic)) this.#topics.delete(topic);
+  }
+
+  /** Whether the coordinator has assigned a partition that the metadata does not have yet. */
+  isUnknown({ partition, topic }: AssignedPartition): boolean {
+    return partition >= (this.#topics.get(topic)?.count ?? Number.POSITIVE_INFINITY);
+  }
+
+  /** Call this before the partition gets its position. */
+  onStart(child: AssignedPartition, committed: CommittedOffset | null): void {
+    const history = this.#topics.get(child.topic);
+    if (history !== undefined && this.isUnknown(child)) this.#grow(history, child.partition + 1);
+    const seen = history?.marks.findLast(({ parentCount }) => parentCount <= child.partition);
+    child.isAdded = seen !== undefined;
+    const isOpen = seen !== undefined && (committed === null || !this.#haveProducersSwitched(seen));
+    const mark = parseGrowthMark(committed?.metadata) ?? (isOpen ? seen : null);
+    if (mark === null || mark.parentCount > child.partition) return;
+    if (child.growthMark !== null || this.#context.commits() === "manual") return;
+    child.growthMark = growthMarkText(mark);
+    child.fetchLimit = 0;
+    void this.#follow(child, mark);
+  }
+
+  #grow(history: TopicHistory, count: number): void {
+    if (count <= history.count) return;
+    history.marks.push({ parentCount: history.count, timeMs: this.#context.cluster.context.clock.wallMs() });
+    history.count = count;
+  }
+
+  #haveProducersSwitched({ timeMs }: GrowthMark): boolean {
+    return this.#context.cluster.context.clock.wallMs() >= timeMs + switchMsMax;
+  }
+
+  #isGone(child: AssignedPartition): boolean {
+    return child.isRevoked || this.#context.cluster.isClosed;
+  }
+
+  async #follow(child: AssignedPartition, mark: GrowthMark): Promise<void> {
+    const { cluster, partitions } = this.#context;
+    while (child.growthMark !== null && !this.#isGone(child)) {
+      try {
+        await this.#raiseLimit(child, mark);
+      } catch (error) {
+        if (this.#isGone(child)) return;
+        if (error instanceof KafkaError && error.retriable)
+          cluster.context.logger.warn({ error: error.message }, "the progress of the earlier partitions is unknown");
+        else partitions.notify(error);
+      }
+      if (!this.#isGone(child)) await sleep(cluster.context.deadlines, checkIntervalMs);
+    }
+  }
+
+  async #raiseLimit(child: AssignedPartition, mark: GrowthMark): Promise<void> {
+    const isLast = this.#haveProducersSwitched(mark);
+    const [end] = await this.#ends(child.topic, [child.partition]);
+    if (!isLast && end!.offset <= child.fetchLimit) return;
+    // These are looked up second, so that they include the predecessors of every record below the child's end.
+    const parentEnds = await this.#ends(child.topic, [...new Array(mark.parentCount).keys()]);
+    for (const parentEnd of parentEnds) await this.#waitFor(parentEnd, child);
+    child.fetchLimit = isLast ? Number.POSITIVE_INFINITY : end!.offset;
+    if (isLast) child.growthMark = null;
+    this.#context.partitions.fetcher.schedule();
+  }
+
+  #ends(topic: string, partitions: readonly number[]): Promise<PartitionOffset[]> {
+    const questions = partitions.map((partition) => ({ topic, partition, timestamp: offsetSpecs.latest }));
+    return lookUpOffsets(this.#context.cluster, questions, { isReadCommitted: false });
+  }
+
+  async #waitFor(end: PartitionOffset, child: AssignedPartition): Promise<void> {
+    const { cluster, commits, groupId, isRunning, partitions } = this.#context;
+    let previous: number | null = null;
+    let nextMessageOffset = -1;
+    for (let checkCount = 1; end.offset > 0 && !this.#isGone(child); checkCount++) {
+      const own = partitions.find(end);
+      if (own !== undefined) {
+        // A loop gets its messages one after the other, so it is enough that the parent's were handed out.
+        const done = isRunning() ? own.tracker.committable : own.position;
+        if (done >= end.offset || (!isRunning() && done === own.loopEnd)) return;
+      } else {
+        const done = await this.#committed(end);
+        if (done >= end.offset) return;
+        // A transaction commits the offset after its message, and so never passes the markers at a partition's end.
+        if (commits() === "transactional" && done === previous && done > nextMessageOffset)
+          nextMessageOffset = await this.#nextMessageOffset(end, done);
+        if (nextMessageOffset >= end.offset) return;
+        previous = done;
+      }
+      if (checkCount === checksBeforeWarning)
+        cluster.context.programLogger.warn(
+          { groupId },
+          `${child.key} was added, and is not read until the group has reached offset ${end.offset} of partition ${end.partition}`,
+        );
+      await cluster.context.deadlines.sleep(checkIntervalMs);
+    }
+  }
+
+  async #committed(end: PartitionOffset): Promise<number> {
+    const { cluster, commits, groupId, partitions } = this.#context;
+    const [committed] = await fetchCommitted(cluster, groupId, [end]);
+    if (committed != null) return committed.offset;
+    // Such a member commits its start before its first message, and nothing at all in a quiet partition.
+    return commits() === "transactional" && partitions.fetcher.resetTarget(end.topic) !== "earliest" ? end.offset : 0;
+  }
+
+  /** The offset of the first message at or after `from`, or the end if there is none before it. */
+  async #nextMessageOffset(end: PartitionOffset, from: number): Promise<number> {
+    const probe = this.#context.partitions.newProbe();
+    try {
+      const partition = probe.add(end);
+      probe.startAt(partition, from);
+      probe.fetcher.schedule();
+      while (partition.position < end.offset) {
+        await this.#context.cluster.context.deadlines.sleep(checkIntervalMs);
+        const message = probe.take(takeMessage);
+        if (message !== null) return message.offset;
+      }
+      return end.offset;
+    } finally {
+      await probe.close();
+    }
+  }
+}
