@@ -10,6 +10,7 @@ import { Command } from "commander";
 import { disklessSettings, warnOfDistantReads } from "../bucket/diskless.ts";
 import { addHotCommand } from "../diagnosis/diagnosis-commands.ts";
 import { addReplayCommand } from "../records/replay-command.ts";
+import { addRepartitionCommand } from "./repartition-topic.ts";
 import { addTruncateCommand } from "./truncate-topic.ts";
 
 interface TopicFlags extends ConnectionFlags {
@@ -30,6 +31,7 @@ Examples:
   blum topic describe orders
   blum topic hot orders
   blum topic alter orders --partitions 12 --set cleanup.policy=compact --unset retention.ms
+  blum topic repartition orders orders-v2 --partitions 3
   blum topic truncate orders --before 2026-01-31             shows what would go; --yes deletes it
   blum topic delete orders`;
 
@@ -59,10 +61,11 @@ export function createTopicCommand(io: CliIo): Command {
   withConnection(
     topic.command("alter").description("Add partitions, set and unset settings.").argument("<topic>", "its name"),
   )
-    .option("-p, --partitions <count>", "the new total number; partitions cannot be removed")
+    .option("-p, --partitions <count>", "the new total number; for fewer, use repartition")
     .option("-s, --set <name=value>", "set a setting; may be repeated", collect, [])
     .option("-u, --unset <name>", "remove a setting, so that the brokers' value applies; may be repeated", collect, [])
     .action((name: string, flags: TopicFlags) => alter(io, name, flags));
+  addRepartitionCommand(topic, io);
   addHotCommand(topic, io);
   addTruncateCommand(topic, io);
   addReplayCommand(topic, io);
@@ -183,8 +186,10 @@ async function alter(io: CliIo, name: string, flags: TopicFlags): Promise<void> 
   await withAdmin(io, flags, async (admin) => {
     if (set.length > 0 || flags.unset.length > 0) await alterSettings(admin, name, set, flags.unset);
     if (count === null) return;
-    const [grown] = await admin.createPartitions([{ name, count }]);
-    if (grown!.error !== null) throw grown!.error;
+    const { addPartitions, growthWarnings } = await import("@blumfeld/operations/partitions/growth");
+    const dangers = await growthWarnings(admin, name, count);
+    const failures = await addPartitions(admin, name, count);
+    for (const warning of [...dangers, ...failures]) io.error(`Warning: ${warning}\n`);
   });
   report(
     io,

@@ -1,12 +1,13 @@
 // Plans for topics: create, delete, add partitions, delete records.
 import type { Admin, TopicDescription } from "@blumfeld/client";
+import { addPartitions, growthWarnings } from "@blumfeld/operations/partitions/growth";
 import type { Loss, TopicIdentity } from "../../contract/index.ts";
 import { badRequest } from "../base/console-error.ts";
 import { blum } from "../base/shell.ts";
 import { anotherTopic } from "../records/scope.ts";
 import type { Asked } from "../requests/router.ts";
 import type { ClusterView } from "../watch/cluster-view.ts";
-import { countText, info, loss, one, outcomes, type Planner, refusal, regretMs, sheet, warning } from "./planned.ts";
+import { countText, info, loss, outcomes, type Planner, refusal, regretMs, sheet, warning } from "./planned.ts";
 import { usersHit } from "./users-hit.ts";
 
 /** A topic that was written to within this time is probably still needed. To delete it, the user has to type its name. */
@@ -185,27 +186,29 @@ export const planAddPartitions: Planner<"topic.addPartitions"> = async ({ view }
   const [described] = await identified(admin, [topic]);
   const present = described!.partitions.length;
   const [checked] = await admin.createPartitions([{ name: topic.name, count }], { ...options, validateOnly: true });
+  const dangers = checked!.error === null ? await growthWarnings(admin, topic.name, count) : [];
   return {
     sheet: sheet(`Add partitions to ${topic.name}`, {
       effects: [
         info(`${topic.name} gets ${countText(count, "partition")} instead of ${present}.`),
-        warning("Many keys go to another partition from then on, so their records are no longer in one order."),
+        ...dangers.map((danger) => warning(danger)),
         loss("Partitions cannot be removed again."),
       ],
       commands: [blum("topic", "alter", topic.name, "--partitions", count)],
       refused: checked!.error === null ? [] : [refusal(checked!.error, "count")],
     }),
-    apply: () =>
-      one(
-        topic.name,
-        async () => {
-          await identified(admin, [topic]);
-          const [added] = await admin.createPartitions([{ name: topic.name, count }], options);
-          if (added!.error !== null) throw added!.error;
-          view.topics.described.outdate();
-        },
-        `${topic.name} has ${count} partitions.`,
-      ),
+    async *apply() {
+      let warnings: string[];
+      try {
+        await identified(admin, [topic]);
+        warnings = await addPartitions(admin, topic.name, count);
+      } catch (error) {
+        return yield* outcomes([{ about: topic.name, error }], "");
+      }
+      view.topics.described.outdate();
+      const done = [`${topic.name} has ${count} partitions.`, ...warnings].join(" ");
+      yield* outcomes([{ about: topic.name, error: null }], done);
+    },
   };
 };
 

@@ -1,0 +1,49 @@
+import { Consumer } from "@blumfeld/client";
+import { expect, test } from "vitest";
+import { addPartitions, growthWarnings } from "./growth.ts";
+import { startOrders } from "./test-support/orders.ts";
+
+test("the plan names groups, joins, state and compacted keys", async () => {
+  const { admin, read, write } = await startOrders(2, { "cleanup.policy": "compact" });
+  expect(await growthWarnings(admin, "orders", 4)).toEqual([]);
+  const names = ["payments", "bill-sums-store-changelog", "bill-blumfeld-offsets-changelog"];
+  await admin.createTopics(names.map((name) => ({ name, partitions: 2 })));
+  await write();
+  await Promise.all([
+    read("orders", "bill"),
+    read("payments", "bill"),
+    read("orders", "bill-sums"),
+    read("payments", "other"),
+  ]);
+  const patterns = [
+    /^Keys of orders move/,
+    /unless .*: bill, bill-sums\.$/,
+    /bill joins orders with payments/,
+    /state of bill-sums/,
+    /is compacted/,
+  ];
+  expect(await growthWarnings(admin, "orders", 4)).toEqual(patterns.map((pattern) => expect.stringMatching(pattern)));
+  expect((await growthWarnings(admin, "orders", 3))[1]).toContain("3 is not a multiple of 2");
+  expect(await growthWarnings(admin, "orders", 2)).toEqual([]);
+});
+
+test("stopped and running groups get offsets in the new partitions", async () => {
+  const { admin, client, read, write } = await startOrders(2);
+  await write();
+  await read("orders", "stopped");
+  const places = [0, 1].map((partition) => ({ topic: "orders", partition, offset: 1, metadata: "{}" }));
+  await admin.alterGroupOffsets("own-metadata", places);
+  await admin.alterGroupOffsets("partial", places.slice(1));
+  await using member = new Consumer({ ...client, groupId: "running", groupProtocol: "classic", fetchWaitMsMax: 10 });
+  member.subscribe(["orders"]);
+  while (member.assignment().length === 0) await member.poll(10);
+  expect(await addPartitions(admin, "orders", 3)).toEqual([]);
+  const added = async (groupId: string) =>
+    (await admin.listGroupOffsets(groupId, [{ topic: "orders", partition: 2 }], { requireStable: true }))[0];
+  const marked = { offset: 0, metadata: expect.stringMatching(/^blumfeld\.added:2:\d+$/) };
+  expect(await added("stopped")).toMatchObject(marked);
+  await expect.poll(() => added("running")).toMatchObject(marked);
+  expect(await added("own-metadata")).toMatchObject({ offset: 0, metadata: "" });
+  expect(await added("partial")).toMatchObject({ offset: -1 });
+  await expect(addPartitions(admin, "orders", 1)).rejects.toMatchObject({ code: "INVALID_PARTITIONS" });
+});

@@ -1,0 +1,91 @@
+// Adds partitions to a topic so that its groups skip no record, and says beforehand what the change endangers.
+import { type Admin, KafkaError } from "@blumfeld/client";
+import { throwRefused } from "../base/refused-items.ts";
+import { type Reader, readersOf } from "./readers.ts";
+import { topicOffsets } from "./topic-offsets.ts";
+
+/** Sentences for a plan. There are none for a topic without records and groups. */
+export async function growthWarnings(admin: Admin, topic: string, count: number): Promise<string[]> {
+  try {
+    return await findDangers(admin, topic, count);
+  } catch (error) {
+    if (!(error instanceof KafkaError)) throw error;
+    return [`Keys of ${topic} move to other partitions. What this endangers is unknown: ${error.message}`];
+  }
+}
+
+async function findDangers(admin: Admin, topic: string, count: number): Promise<string[]> {
+  const counts = new Map((await admin.listTopics()).map(({ name, partitions }) => [name, partitions]));
+  const before = counts.get(topic);
+  if (before === undefined || count <= before) return [];
+  const readers = await readersOf(admin, topic);
+  const ends = await topicOffsets(admin, { name: topic, count: before }, "latest");
+  const hasRecords = ends.some((end) => end > 0);
+  if (!hasRecords && readers.length === 0) return [];
+  const warnings = [
+    `Keys of ${topic} move to other partitions, so a new group may read a key's records out of order. ` +
+      "`blum topic repartition` keeps the order for every client.",
+  ];
+  const ordered = readers.filter(({ kind }) => kind !== "share").map(({ groupId }) => groupId);
+  if (ordered.length > 0) {
+    const condition =
+      count % before === 0
+        ? "unless they subscribe with Blumfeld's client, and commit automatically or in a transactional run"
+        : `with any client, because ${count} is not a multiple of ${before}`;
+    warnings.push(`These groups may handle a key out of order, ${condition}: ${ordered.join(", ")}.`);
+  }
+  for (const { groupId, kind, otherTopics } of readers) {
+    const partners = otherTopics.filter((name) => counts.get(name) === before).join(", ");
+    if (partners !== "")
+      warnings.push(
+        `If ${groupId} joins ${topic} with ${partners}, the join breaks: equal keys no longer share a partition.`,
+      );
+    if (kind === "streams")
+      warnings.push(
+        `The state of ${groupId} is divided by partition, and has to be rebuilt: see \`blum streams reset\`.`,
+      );
+    if (kind === "share")
+      warnings.push(`The share group ${groupId} may start the new partitions where share.auto.offset.reset says.`);
+  }
+  const [config] = await admin.describeConfigs([{ type: "topic", name: topic }]);
+  const policy = config!.entries.find(({ name }) => name === "cleanup.policy")?.value;
+  if (config!.error !== null) warnings.push(`Whether ${topic} is compacted is unknown: ${config!.error.message}`);
+  if (hasRecords && policy?.includes("compact"))
+    warnings.push(
+      `${topic} is compacted. A key that moves keeps its old value in its old partition, where no update or tombstone removes it.`,
+    );
+  return warnings;
+}
+
+/** Throws if the partitions are refused. Returns a warning for each group that could not be given its offsets. */
+export async function addPartitions(admin: Admin, topic: string, count: number): Promise<string[]> {
+  const warnings: string[] = [];
+  const warn = (who: string, error: unknown): [] => {
+    if (!(error instanceof KafkaError)) throw error;
+    warnings.push(
+      `${who} got no offsets in the new partitions of ${topic}, and may skip their first records: ${error.message}. ` +
+        "Set those offsets to 0 with `blum group reset`.",
+    );
+    return [];
+  };
+  const [described] = await admin.describeTopics([topic]);
+  const countBefore = described!.partitions.length;
+  // The groups are found first, so that they have their offsets before their members notice the partitions.
+  const readers: Reader[] = await readersOf(admin, topic).catch((error) => warn("The groups", error));
+  throwRefused(await admin.createPartitions([{ name: topic, count }]));
+  await Promise.all(
+    readers
+      .filter((reader) => readsAll(reader, countBefore))
+      .map(({ groupId }) =>
+        admin
+          .startAddedPartitions(groupId, { topic, countBefore, count })
+          .catch((error) => warn(`The group ${groupId}`, error)),
+      ),
+  );
+  return warnings;
+}
+
+/** A program that assigns itself some of the partitions would show a lag forever in the others. */
+function readsAll({ kind, offsets }: Reader, count: number): boolean {
+  return kind === "assigned" ? offsets.length === count : kind !== "share";
+}

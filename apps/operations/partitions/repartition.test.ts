@@ -1,0 +1,121 @@
+import { crc32 } from "node:zlib";
+import { type ClientOptions, type Message, type Partitioner, Producer } from "@blumfeld/client";
+import { systemTimers } from "@blumfeld/host/process";
+import { expect, test } from "vitest";
+import { partitioners } from "./partitioners.ts";
+import { type RepartitionOptions, repartition } from "./repartition.ts";
+import { expectRounds, startOrders } from "./test-support/orders.ts";
+
+const finish = { quietMs: 0, copiesLate: false };
+const copy = (client: ClientOptions, options: Partial<RepartitionOptions> = {}) =>
+  repartition({
+    client,
+    timers: systemTimers,
+    wallMs: () => 0,
+    source: "orders",
+    target: { name: "copy", count: 3 },
+    ...options,
+  });
+
+test("groups continue in the copy without a loss or a repeat", async () => {
+  const { client, read, write } = await startOrders(4);
+  await write();
+  await read("orders", "stopped");
+  await write("orders", { transactionalId: "shop" });
+  await read("orders", "slow");
+  expect(await copy(client)).toMatchObject({ partitioner: "murmur2", recordCount: 40, isFinished: false, groups: [] });
+  await write();
+  await copy(client);
+  await read("orders", "slow");
+  await write();
+  await copy(client, { finish });
+  await write("copy");
+  expectRounds(await read("copy", "stopped"), [1, 2, 3, 4]);
+  expectRounds(await read("copy", "slow"), [3, 4]);
+  expect((await copy(client)).groups).toMatchObject([{ state: "moved" }, { state: "moved" }]);
+  expect(await read("copy", "stopped")).toEqual([]);
+  expectRounds(await read("copy"), [0, 1, 2, 3, 4]);
+});
+
+test("a group between two cuts waits, and late records are copied only on request", async () => {
+  const { admin, client, read, write } = await startOrders(4);
+  await write();
+  await copy(client);
+  await admin.alterGroupOffsets("behind", [{ topic: "orders", partition: 0, offset: 1 }]);
+  expect((await copy(client, { finish })).groups).toMatchObject([{ state: "waiting" }]);
+  await read("orders", "behind");
+  await write();
+  await read("orders", "beyond");
+  await expect(copy(client, { finish })).rejects.toThrow("was written after the switch");
+  const { groups } = await copy(client, { finish: { ...finish, copiesLate: true } });
+  expect(groups).toMatchObject([{ state: "moved" }, { state: "manual" }]);
+  expectRounds(await read("copy", "behind"), [1]);
+});
+
+test("a topic of librdkafka that has grown keeps its order, times, headers and settings", async () => {
+  const configs = { "message.timestamp.type": "LogAppendTime", "retention.bytes": "1000000", "retention.ms": "-1" };
+  const { admin, client, read, write } = await startOrders(2, configs);
+  const partitioner: Partitioner = ({ key }, count) => crc32(key!) % count;
+  await write("orders", { partitioner });
+  await admin.createPartitions([{ name: "orders", count: 6 }]);
+  await write("orders", { partitioner });
+  expect(await copy(client, { finish })).toMatchObject({ partitioner: "crc32", misplacedCount: 0 });
+  const copied = await read("copy");
+  expectRounds(copied, [0, 1]);
+  expect(copied.filter(({ key, partition }) => crc32(key!) % 3 !== partition)).toEqual([]);
+  const facts = (all: Message[]) => all.map((one) => `${one.key} ${one.timestamp} ${one.header("value")}`).sort();
+  expect(facts(copied)).toEqual(facts(await read("orders")));
+  const [described] = await admin.describeConfigs([{ type: "topic", name: "copy" }]);
+  const settings = Object.fromEntries(described!.entries.map(({ name, value }) => [name, value]));
+  expect(settings).toMatchObject({ ...configs, "retention.bytes": "2000000" });
+});
+
+test("what would make the copy wrong is refused", async () => {
+  const { admin, client, write } = await startOrders(4);
+  await write();
+  await copy(client);
+  await expect(copy(client, { target: { name: "copy", count: 5 } })).rejects.toThrow(
+    "4 to 3 partitions, not from 4 to 5",
+  );
+  await expect(copy(client, { partitioner: "crc32" })).rejects.toThrow("begun with the partitioner murmur2");
+  await expect(copy(client, { source: "copy", target: { name: "orders", count: 4 } })).rejects.toThrow("not an empty");
+  await write("orders", { partitioner: () => 3 });
+  await expect(copy(client)).rejects.toThrow("is not where murmur2 puts it");
+  await expect(copy(client, { target: { name: "other", count: 2 } })).rejects.toThrow("no known partitioner");
+  expect((await copy(client, { partitioner: "murmur2" })).misplacedCount).toBeGreaterThan(0);
+  await write("copy");
+  await expect(copy(client, { finish })).rejects.toThrow("another producer has written");
+  await write();
+  await expect(copy(client)).rejects.toThrow("another producer has written");
+  await admin.deleteRecords([{ topic: "orders", partition: 3, beforeOffset: -1 }]);
+  await expect(copy(client)).rejects.toThrow("deleted before they were copied");
+});
+
+test("an open transaction prevents the switch, and aborted records are not copied", async () => {
+  const { client, read, write } = await startOrders(1);
+  await write();
+  await expect(copy(client)).rejects.toThrow("fit several partitioners");
+  await using producer = new Producer({ ...client, transactionalId: "open" });
+  await producer.transaction(async (transaction) => {
+    await transaction.send({ topic: "orders", value: "aborted" });
+    await expect(copy(client, { finish, partitioner: "murmur2" })).rejects.toThrow("has an open transaction");
+    await transaction.abort();
+  });
+  await read("orders");
+  expect(await copy(client, { finish })).toMatchObject({ recordCount: 20, isFinished: true });
+});
+
+test("a copy that may have missed tombstones is refused", async () => {
+  const { client, read, write } = await startOrders(2, { "cleanup.policy": "compact", "delete.retention.ms": "1000" });
+  await write();
+  await copy(client);
+  await write("orders", { transactionalId: "shop" });
+  await read("orders");
+  await expect(copy(client, { wallMs: () => 1001 })).rejects.toThrow("may lack tombstones");
+  expect(await copy(client, { wallMs: () => 1000 })).toMatchObject({ recordCount: 40 });
+});
+
+test("FNV-1a is taken as a signed integer, and librdkafka spreads empty keys", () => {
+  expect(partitioners.fnv1a(Buffer.from("foobar"), 1000)).toBe((2 ** 32 - 0xbf9cf968) % 1000);
+  expect(partitioners.crc32(Buffer.alloc(0), 3)).toBeNull();
+});
