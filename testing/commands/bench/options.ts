@@ -23,6 +23,7 @@ export const usage = `npm run check -- bench [MEASURE…] [options]
                     mqtt: the MQTT gateway beside Mosquitto, which keeps nothing on disk,
                     rights: REST, MQTT and Connect with logins, beside the same without,
                     history: the starts of services after a long history; one by name too, such as history-mqtt,
+                    repartition: the CPU time of blum topic repartition and of blum mirror for one topic,
                     quiet: the memory, writes and syncs of an idle blum start --with all (needs strace),
                     consumer-memory: what a consumer holds while it is behind; demo: the demo's memory and disk as it ages,
                     rest: the REST proxy, on JSON records with keys and headers,

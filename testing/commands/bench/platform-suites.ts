@@ -16,6 +16,7 @@ import { measureQuiet, quietFigures } from "./quiet-measure.ts";
 import { measureRegistry, registryFigures } from "./registry/registry-measures.ts";
 import { measureService, serviceFigures } from "./registry/service-measures.ts";
 import { measureValidation, validationFigures } from "./registry/validation-measure.ts";
+import { measureRepartition, repartitionFigures } from "./repartition-measure.ts";
 import { measureRest, restFigures } from "./rest/rest-measures.ts";
 import { measureRights, rightsFigures } from "./rights-measures.ts";
 import { ownRows } from "./rounds.ts";
@@ -70,6 +71,7 @@ export function platformSuites(options: Options): Suite[] {
     fixturesSuite(rounds),
     ownSuite("consumer-memory", consumerMemoryFigures, rounds, measureConsumerMemory),
     ownSuite("demo", demoFigures, rounds, measureDemo),
+    ownSuite("repartition", repartitionFigures, rounds, () => measureRepartition(isQuick ? 100_000 : 2_000_000)),
     ownSuite("quiet", quietFigures, rounds, measureQuiet),
     ownSuite("mqtt", mqttFigures, rounds, () => measureMqtt(isQuick)),
     ownSuite("rest", restFigures, rounds, () => measureRest(isQuick ? 50_000 : 500_000)),

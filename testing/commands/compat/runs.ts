@@ -22,6 +22,7 @@ import { rollingUpgrades, runRollingUpgrade } from "./mixed/rolling-upgrade.ts";
 import { runMixed } from "./mixed/runs.ts";
 import { mqttRun, runMqtt } from "./mqtt/run.ts";
 import { registryRun, runRegistry } from "./registry/run.ts";
+import { repartitionRun, runRepartition } from "./repartition/run.ts";
 import { restRun, runRest } from "./rest/run.ts";
 import type { Target } from "./runner/broker.ts";
 import { clients, onThreeNodes } from "./runner/clients.ts";
@@ -140,6 +141,7 @@ const runs: readonly Run[] = [
   { names: [clientRun], isOnlyByName: true, places: 2, run: runClient },
   { names: [registryRun], isOnlyByName: true, run: onOwnBrokers(runRegistry) },
   { names: [fieldEncryptionRun], isOnlyByName: true, run: onOwnBrokers(runFieldEncryption) },
+  { names: [repartitionRun], isOnlyByName: true, run: runRepartition },
   { names: [restRun], isOnlyByName: true, run: onOwnBrokers(runRest) },
   { names: [mqttRun], isOnlyByName: true, run: onOwnBrokers(runMqtt) },
   { names: [consoleRun, consolePagesRun, ...consoleParts], isOnlyByName: true, places: 2, run: runConsole },
