@@ -1,11 +1,12 @@
 // POST /blumfeld/v1/plan: what it takes to bring the catalog to the definitions of a script. It changes nothing.
-import { assert } from "@blumfeld/core/base";
+
 import { refusal } from "../base/errors.ts";
+import { replacesSetting } from "../base/query-settings.ts";
 import type { Catalog } from "../catalog/catalog.ts";
 import type { Command } from "../catalog/command.ts";
 import type { PlanStep } from "../client/entities.ts";
-import { type Change, ClusterDraft, isSameStatement, prepareChange, Session } from "../engine/index.ts";
-import { parseStatement, type Statement, type StatementOf, statementsOf } from "../syntax/index.ts";
+import { type Change, ClusterDraft, isSameStatement, matchInsert, prepareChange, Session } from "../engine/index.ts";
+import { type Statement, type StatementOf, statementsOf } from "../syntax/index.ts";
 import { StatementError } from "./base/errors.ts";
 import { type ApiCall, checkVisible, type Script, shownText } from "./base/request.ts";
 import { statementEnvironment } from "./statements.ts";
@@ -25,28 +26,45 @@ export async function planScript(script: Script, call: ApiCall): Promise<{ reado
   const steps: PlanStep[] = [];
   let session = new Session(defaults, { "blumfeld.ksql.rebuild": "needed", ...properties }, variables);
   let { catalog } = call.backend;
+  // An INSERT is matched with the running queries that no other statement stands for, so all are parsed first.
+  const parsed: { readonly text: string; readonly written: Statement; readonly session: Session }[] = [];
   for (const part of statementsOf(script.text)) {
     try {
       const written = session.parse(part);
       if (written.kind === "set") call.backend.checkProperty(written.name, written.value);
       const changed = session.with(written);
-      session = changed ?? session;
-      if (changed !== null) continue;
-      const statement = asReplacement(written, catalog);
-      await checkVisible(statement, call.backend.catalog, call);
-      // The negative number stands in for that of the query's id, and cannot clash with a real one.
-      const environment = statementEnvironment(session, catalog, draft, -1 - steps.length, call);
-      const change = await prepareChange(statement, { ...environment, owns });
-      if (change.command !== null) await call.access.check(change, catalog);
-      steps.push(stepOf(statement, change, catalog, session));
-      draft.add(change.effects);
-      if (change.command !== null) catalog = catalogAfter(catalog, change.command);
+      if (changed === null) parsed.push({ text: part.text, written, session });
+      else session = changed;
     } catch (error) {
       throw new StatementError(error, shownText(`${part.text};`));
     }
   }
+  const inserts = parsed.flatMap(({ written }) => (written.kind === "insertSelect" ? [written] : []));
+  // The negative number stands in for that of the query's id, and cannot clash with a real one.
+  const environmentOf = (own: Session) => statementEnvironment(own, catalog, draft, -1 - steps.length, call);
+  for (const { session: given, text, written } of parsed) {
+    try {
+      const statement = asReplacement(written, catalog);
+      await checkVisible(statement, call.backend.catalog, call);
+      const match =
+        statement.kind === "insertSelect" ? await matchInsert(statement, inserts, environmentOf(given)) : {};
+      const own = match.id === undefined ? given : replacing(match.id, given);
+      const change = await prepareChange(statement, { ...environmentOf(own), owns });
+      if (change.command !== null) await call.access.check(change, catalog);
+      const step = stepOf(statement, { warnings: match.warnings, ...change }, catalog, own);
+      steps.push(step);
+      draft.add(change.effects);
+      if (change.command !== null) catalog = catalog.with(change.command);
+      if (step.sink !== null) catalog = afterRebuildOf(step.sink, catalog);
+    } catch (error) {
+      throw new StatementError(error, shownText(`${text};`));
+    }
+  }
   return { steps };
 }
+
+const replacing = (id: string, { defaults, properties, variables }: Session): Session =>
+  new Session(defaults, { ...properties, [replacesSetting]: id }, variables);
 
 /**
  * Turns a CREATE of an existing name into CREATE OR REPLACE, because a script that is applied says how a stream or a
@@ -62,7 +80,8 @@ function asReplacement(statement: Statement, catalog: Catalog): Definition {
   const existing = catalog.sources.get(statement.name);
   if (existing === undefined || statement.orReplace || statement.ifNotExists) return statement;
   if (statement.kind === "createSource" && isSameStatement(statement, existing.statement)) return statement;
-  return parseStatement(statement.text.replace(/^CREATE/i, "CREATE OR REPLACE"), statement.at) as Definition;
+  // It is not parsed again, so that errors point at the places in the user's script.
+  return { ...statement, orReplace: true, text: statement.text.replace(/^CREATE/i, "CREATE OR REPLACE") };
 }
 
 /** Describes one statement for the plan that the user sees: what it would do, to what, and with which settings. */
@@ -94,22 +113,19 @@ function actionOf(command: Command | null, before: Catalog): PlanStep["action"] 
   if (command === null) return "unchanged";
   if (command.rebuild !== undefined) return "rebuild";
   if (command.dropSource !== undefined || command.dropType !== undefined) return "drop";
+  if (command.query !== undefined && before.queries.has(command.query.id)) return "replace";
   return command.source !== undefined && before.sources.has(command.source.name) ? "replace" : "create";
 }
 
 /**
- * Returns the catalog after a command. If the command begins a rebuild, in which a new query catches up beside an old
- * one, the later steps are applied too: "swap" replaces the old query, and "end" completes the rebuild. That is the
- * catalog which the next statement will see, because applying a script waits for each rebuild.
+ * Returns the catalog after the remaining steps of a source's rebuild, whether this plan begins it or an interrupted
+ * run has. That is the catalog which the next statement will see, because applying a script waits for each rebuild.
  */
-function catalogAfter(catalog: Catalog, command: Command): Catalog {
-  const { query, rebuild } = command;
-  if (rebuild?.kind !== "begin") return catalog.with(command);
-  assert(query !== undefined, "the command that begins a rebuild starts a query");
-  const { id } = query;
-  const terminate = rebuild.replaces === null ? [] : [rebuild.replaces];
+function afterRebuildOf(name: string, catalog: Catalog): Catalog {
+  const id = catalog.rebuilderOf(name)?.id;
+  if (id === undefined) return catalog;
+  const { replaces } = catalog.rebuilds.get(id)!;
   return catalog
-    .with(command)
-    .with({ statement: "", rebuild: { kind: "swap", id }, terminate })
+    .with({ statement: "", rebuild: { kind: "swap", id }, terminate: replaces === null ? [] : [replaces] })
     .with({ statement: "", rebuild: { kind: "end", id } });
 }

@@ -15,6 +15,8 @@ import {
 import { defineServiceSettings, setting } from "@blumfeld/service";
 import { refusal } from "./errors.ts";
 
+export const replacesSetting = "blumfeld.ksql.rebuild.replaces";
+
 export const querySettings = defineServiceSettings({
   "blumfeld.ksql.extensions": setting(
     bool(true, medium),
@@ -31,6 +33,10 @@ export const querySettings = defineServiceSettings({
   "blumfeld.ksql.rebuild.allow.loss": setting(
     bool(false, medium),
     "Whether a query may be rebuilt although its topics no longer have all the records that it has read.",
+  ),
+  [replacesSetting]: setting(
+    string(null, low),
+    "The id of the running query that an INSERT … SELECT replaces in place. blum ksql apply sets it.",
   ),
   "blumfeld.ksql.repartition": setting(
     bool(false, medium),

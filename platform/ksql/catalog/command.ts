@@ -29,6 +29,8 @@ export interface StoredQuery {
   readonly owner?: Owner;
   /** For the sources that it reads from their end: where that was when the query was created. */
   readonly startOffsets?: readonly PartitionOffset[];
+  /** The default of `isolation.level`. Queries of release 0.4 and earlier lack it, and read aborted records too. */
+  readonly readsCommitted?: boolean;
   /** For INSERT … SELECT: the schema that the keys of the sink's topic had, and with which the query writes them. */
   readonly keySchemaId?: number;
 }

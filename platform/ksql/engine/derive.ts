@@ -15,6 +15,7 @@ import type { Query } from "../syntax/tree.ts";
 import { type Change, queryList, type StatementEnvironment } from "./change.ts";
 import { completeFormats, defaultFormat, formatWith, namedFormat } from "./chosen-formats.ts";
 import { commandId, queryIdOf, timestampOf } from "./declare.ts";
+import { replacedInsert } from "./edited-inserts.ts";
 import { sinkOptions, WithOptions } from "./options.ts";
 import { partitionCountsOf, persistentPlanOf } from "./query-plans.ts";
 import { checkNoRebuildInProgress, isVersionOf, prepareRebuild } from "./rebuild.ts";
@@ -297,13 +298,14 @@ export async function prepareInsertSelect(
   const running = environment.catalog.writersOf(name).find((writer) => isSameStatement(statement, writer.statement));
   // ksqlDB would start a second query for the same statement, and write each record twice. Unless our additions to
   // ksqlDB are switched off, a repetition changes nothing.
-  if (running !== undefined && hasExtensions(environment)) {
-    if (isSameQuery(statement, running, environment)) return noChange(changeId, running.id, running);
+  const isRepeated = running !== undefined && hasExtensions(environment);
+  if (isRepeated && isSameQuery(statement, running, environment)) return noChange(changeId, running.id, running);
+  const replaced = await replacedInsert(statement, plan, environment);
+  if (isRepeated && replaced !== running)
     throw refusal(`${running.id} runs this statement with other settings or sources. Terminate it first.`, at);
-  }
   checkNoRebuildInProgress([name, ...stored.sources], environment);
   checkDeadLetterTopic([...plan.sources, sink], environment);
-  const id = insertQueryId(new WithOptions(statement.options, ["QUERY_ID"]), environment);
+  const id = replaced?.id ?? insertQueryId(new WithOptions(statement.options, ["QUERY_ID"]), environment);
   const keySchemaId = await keySchemaIdOf(sink, environment.draft.cluster.registry);
   return {
     id: changeId,

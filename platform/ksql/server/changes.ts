@@ -234,9 +234,10 @@ export class Changes {
       replaced === undefined
         ? await startOffsetsOf(await user.admin(), sources, environmentOf(query, functions).settings)
         : replaced.startOffsets;
+    const readsCommitted = replaced === undefined || replaced.readsCommitted;
     return {
       ...signed,
-      query: { ...command.query, owner: (await context.owners.of(user)) ?? undefined, startOffsets },
+      query: { ...command.query, owner: (await context.owners.of(user)) ?? undefined, startOffsets, readsCommitted },
     };
   }
 

@@ -15,7 +15,7 @@ import {
 } from "../engine/index.ts";
 import type { Functions } from "../functions/index.ts";
 import { statementsOf } from "../syntax/script.ts";
-import { checkProperty } from "./base/streams-settings.ts";
+import { checkProperty, type ServerProperties, streamsOptionsOf } from "./base/streams-settings.ts";
 import type { CommandLog } from "./commands/command-log.ts";
 import type { ServerParts } from "./queries/parts.ts";
 import { TopicAppeared, UserCluster } from "./users/user-cluster.ts";
@@ -62,6 +62,12 @@ export async function planScript(script: string, defaults: Properties, functions
     throw refusal("The script has no persistent query. Add one, or remove ksql.queries.file.");
   return { catalog, effects };
 }
+
+/** A headless service stores no queries. So a new one notes among its defaults that they read only committed records. */
+export const headlessDefaults = ({ defaults, streams }: ServerProperties): Properties =>
+  streamsOptionsOf(streams).isolationLevel === undefined
+    ? { "ksql.streams.isolation.level": "read_committed", ...defaults }
+    : defaults;
 
 /**
  * Returns the default settings that the service had at its first start. If the log is empty, this is that start, and

@@ -11,7 +11,7 @@ import { serverPropertiesOf, streamsPrefixes } from "./base/streams-settings.ts"
 import { commandReplicasDefault, ensureCommandTopic } from "./command-topic.ts";
 import { CommandLog } from "./commands/command-log.ts";
 import { QueryFreshness } from "./freshness.ts";
-import { headlessCatalog } from "./headless.ts";
+import { headlessCatalog, headlessDefaults } from "./headless.ts";
 import { type CloseOnStop, serveStatements } from "./interactive.ts";
 import { declareMetrics, visibleMetrics } from "./metrics.ts";
 import { declareNoticeRoutes } from "./notice-routes.ts";
@@ -138,7 +138,7 @@ async function start(context: Context, closing: CloseOnStop): Promise<Omit<Start
   };
   // A headless server takes no statements, and only runs the queries of its script.
   if (!isHeadless) return { ...common, ...(await serveStatements({ parts, log, queries, own, peers }, closing)) };
-  const wanted = { catalog: await headlessCatalog(parts, log, own.defaults), createdAt: new Map() };
+  const wanted = { catalog: await headlessCatalog(parts, log, headlessDefaults(own)), createdAt: new Map() };
   await queries.removeOldState(wanted);
   queries.follow(wanted);
   closing(peers);

@@ -19,11 +19,12 @@ export class MemoryApi {
     declareRoutes({ route }, backend);
   }
 
-  /** Resolves when the response begins. For the routes whose handlers return an `Answer`. */
+  /** Resolves when the response begins. A handler returns an `Answer`, or a plain body without a `status`. */
   async post(path: string, body: unknown, accept = "*/*"): Promise<Exchange> {
     const request = { body, headers: { accept }, httpVersion: "2.0", signal: new AbortController().signal };
     try {
       const answer = (await this.#handlers.get(`POST ${path}`)!(request as HttpRequest)) as Answer;
+      if (answer.status === undefined) return { status: 200, text: () => textOf(answer) };
       return { status: answer.status, text: () => textOf(answer.body) };
     } catch (error) {
       const httpError: HttpError = httpErrorOf(error);

@@ -114,8 +114,25 @@ export class NameResolver {
     }
     const known = [...new Set(candidates.map((slot) => nameText(slot.name)))];
     const listed = `${known.slice(0, 30).join(", ")}${known.length > 30 ? " …" : ""}`;
-    throw refusal(`${clause} names the unknown column ${expressionText(node)}. The columns are ${listed}.`, at);
+    const advice = newFieldAdvice(node.source === null ? this.sources : [this.aliased(node.source, at)]);
+    throw refusal(
+      `${clause} names the unknown column ${expressionText(node)}. The columns are ${listed}.${advice}`,
+      at,
+    );
   }
+}
+
+/** A source keeps the columns that its schema had when it was created. */
+function newFieldAdvice(sources: readonly QuerySource[]): string {
+  const statements = sources
+    .map(({ source }) => source)
+    .filter(({ formats, isDerived }) => !isDerived && ["AVRO", "PROTOBUF", "JSON_SR"].includes(formats.value.name))
+    .map(
+      ({ isSource, name, type }) =>
+        `${isSource ? "DROP and CREATE SOURCE" : "CREATE OR REPLACE"} ${type} ${nameText(name)}`,
+    );
+  if (statements.length === 0) return "";
+  return ` If the field is new in the schema, declare the source again with ${statements.join(" or ")}.`;
 }
 
 /** Makes names for the columns that a query does not name. It avoids those of the sources' columns. */

@@ -17,6 +17,8 @@ export interface ApplicationOptions {
   readonly settings: QuerySettings;
   readonly sources: readonly Source[];
   readonly startOffsets: readonly PartitionOffset[] | undefined;
+  /** Whether it skips aborted records if no setting decides that. Default: true. */
+  readonly readsCommitted?: boolean;
   readonly report: QueryReport;
   readonly onGap: (gap: PositionGap) => Promise<void>;
   readonly limits?: TopicLimits;
@@ -60,12 +62,13 @@ export class Applications {
   }
 
   /** Returns the options of Streams for a query: the defaults, overridden by the server's settings and then its own. */
-  tuningOf({ unknown }: QuerySettings): Tuning {
+  tuningOf({ unknown }: QuerySettings, readsCommitted = true): Tuning {
     const tuning = streamsOptionsOf(this.#serverProperties, Object.fromEntries(unknown));
     const isExactlyOnce = tuning.processingGuarantee === "exactly_once_v2";
     // A member sends at least three heartbeats in a session's time, so that one that is lost does not end the session.
     const heartbeatIntervalMs = Math.min(5000, Math.floor((tuning.sessionTimeoutMs ?? sessionTimeoutMs) / 3));
-    return { ...defaults, heartbeatIntervalMs, ...tuning, ...(isExactlyOnce && { isolationLevel: "read_committed" }) };
+    const isCommitted = isExactlyOnce || (readsCommitted && tuning.isolationLevel === undefined);
+    return { ...defaults, heartbeatIntervalMs, ...tuning, ...(isCommitted && { isolationLevel: "read_committed" }) };
   }
 
   /**
@@ -77,7 +80,7 @@ export class Applications {
     const { applicationId, kind, report, settings, sources, startOffsets, user } = options;
     const { clientId, context, serviceClients, stateFolder } = this.#parts;
     const registry = serviceClients.registryOf(user);
-    const tuning = this.tuningOf(settings);
+    const tuning = this.tuningOf(settings, options.readsCommitted);
     const { clients = {} } = tuning;
     // Fetches wait long by default, which keeps idle queries cheap. That is not done if the user has set the wait, or a
     // minimum size of a fetch, with which a long wait would delay records.

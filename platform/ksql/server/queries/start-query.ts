@@ -71,14 +71,15 @@ export async function startQuery(parts: ServerParts, start: QueryStart, signal: 
     settings,
     sources,
     startOffsets: inputs.startOffsets,
+    readsCommitted: query.readsCommitted === true,
     report,
     onGap: inputs.onGap,
     limits,
     interceptors: [resyncWatchOf(sources, notices), ...(watch.isNeeded ? [watch] : [])],
     own: {
       ...failures.handlersWith(serviceClients.registryOf(user)),
-      // A table is rebuilt with exactly-once, so that a crash cannot make it count records twice.
-      ...(building !== undefined && plan.table !== null && exactlyOnce),
+      // A rebuild runs with exactly-once, so that a crash cannot make it count or write records twice.
+      ...(building !== undefined && exactlyOnce),
       async beforeCommit() {
         await notices.store();
         await parts.notices.storeDrops?.(query.id);

@@ -182,8 +182,10 @@ export class Permissions {
       await this.#requireExisting(user, "read", [source!.topic]);
     if (effects.deleteTopic !== undefined) await this.require(user, "delete", [effects.deleteTopic]);
     if (query !== undefined) await this.requireQuery(user, catalog.with(command).queries.get(query.id)!);
+    // An INSERT … SELECT with the id of a running query replaces that query.
+    const replaced = query !== undefined && source === undefined ? [query.id] : [];
     // DROP also ends the source's own query, whoever owns that, so it needs no permission for the query.
-    for (const id of dropSource === undefined ? [...terminate, ...pause, ...resume] : []) {
+    for (const id of dropSource === undefined ? [...terminate, ...pause, ...resume, ...replaced] : []) {
       const stored = history.catalog.queries.get(id);
       if (stored !== undefined) await this.requireControl(user, stored);
     }
