@@ -20,9 +20,9 @@ const history = [
   { minute: 5, order: 2, type: "ordered" },
   { minute: 10, order: 3, type: "ordered" },
   { minute: 20, order: 1, type: "paid" },
-  { minute: 90, order: 2, type: "paid" },
+  { minute: 68, order: 2, type: "paid" },
 ] as const;
-const start = Date.UTC(2026, 0, 1);
+const start = Date.now() - 100 * minuteMs;
 await producer.send(
   history.map(({ minute, ...value }) => ({ topic: events, value, timestamp: start + minute * minuteMs })),
 );
@@ -34,15 +34,20 @@ const unpaid = Pattern.begin<OrderEvent>("ordered")
   .within(60 * minuteMs);
 
 await using env = StreamExecutionEnvironment.create();
-const byOrder = env
-  .fromSource(kafkaSource(events, { bootstrapServers, isBounded: true }), WatermarkStrategy.forMonotonousTimestamps())
-  .keyBy(({ order }) => order);
+// No record follows the deadline of order 3. With `withIdleness`, time advances on the quiet topic all the same.
+const watermarks = WatermarkStrategy.forMonotonousTimestamps<OrderEvent>().withIdleness(1000);
+const byOrder = env.fromSource(kafkaSource(events, { bootstrapServers }), watermarks).keyBy(({ order }) => order);
 const reminders = CEP.pattern(byOrder, unpaid).process<string>({
   processMatch(_match, { currentKey, timestamp }, out) {
     out.collect(`order ${currentKey} is not paid at minute ${(timestamp - start) / minuteMs}`);
   },
 });
-for await (const reminder of reminders.executeAndCollect()) console.log(reminder);
+// The job never ends by itself, so this program leaves after the two reminders.
+let count = 0;
+for await (const reminder of reminders.executeAndCollect()) {
+  console.log(reminder);
+  if (++count === 2) break;
+}
 
 await admin.deleteTopics([events.name]);
 await Promise.all([producer, admin].map((each) => each.close()));

@@ -1,7 +1,7 @@
 // `blum sql apply`: runs a script in the gateway twice, first for its plan and then to carry that out.
 import { sleep } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
-import { cancelJob, GatewayClient, type GatewayClientOptions, listJobs } from "@blumfeld/sql/client";
+import { GatewayClient, type GatewayClientOptions, listJobs } from "@blumfeld/sql/client";
 import { placedStatements } from "@blumfeld/sql/syntax";
 import type { ConnectionFlags } from "@blumfeld/terminal/connection/connection";
 import { parsePairs } from "@blumfeld/terminal/connection/flags";
@@ -79,7 +79,7 @@ async function planOf(io: CliIo, file: string | Script, flags: ApplyFlags) {
   async function carryOut(): Promise<Step[]> {
     const steps = await runScript(gateway, script, { ...settings, "blumfeld.apply": "run" });
     for (const step of steps)
-      await withProgress(io, step.job, (show) => swap(gateway, step, show), onlyAtTerminal(io, flags));
+      await withProgress(io, step.job, (show) => awaitSwap(gateway, step, show), onlyAtTerminal(io, flags));
     return steps;
   }
   return { planned, carryOut };
@@ -150,32 +150,29 @@ function stepOf([job, action, id = null, outdatedId = null, reason = null, warni
   };
 }
 
-/** Cancels the outdated job when the new one has caught up with it, and has committed its results up to there. */
-async function swap(gateway: GatewayClientOptions, step: Step, show: ShowProgress): Promise<void> {
+/** Shows a rebuild's progress until the gateway has cancelled the outdated job. */
+async function awaitSwap(gateway: GatewayClientOptions, step: Step, show: ShowProgress): Promise<void> {
   const { id, job: title, outdatedId } = step;
   if (outdatedId === null) return;
+  const isLive = (state = ""): boolean => ["RUNNING", "RESTARTING"].includes(state);
   let lagMax = 1;
-  let caughtUpAt: number | null = null;
   for (; ; await sleep(systemTimers, lookEveryMs)) {
     const jobs = await listJobs(gateway);
     const job = jobs.find(({ jid }) => jid === id);
-    if (job?.state === "FINISHED") break;
-    if (job === undefined || !["RUNNING", "RESTARTING"].includes(job.state) || (job.restarts ?? 0) >= restartsMax)
+    const outdated = jobs.find(({ jid }) => jid === outdatedId);
+    if (!isLive(outdated?.state) && (isLive(job?.state) || job?.state === "FINISHED")) return;
+    if (job !== undefined && job["is-rebuilding"] === undefined)
+      throw new CliFailure(
+        `${gateway.url} is of an earlier release, and does not end the rebuild of ${plainText(title)} by itself`,
+        `upgrade it and apply the script again, or run STOP JOB '${outdatedId}' when the new job has caught up`,
+      );
+    if (job?.["is-rebuilding"] !== true || (job.restarts ?? 0) >= restartsMax)
       throw new CliFailure(
         `the rebuild of ${plainText(title)} ${job?.error ? `fails: ${plainText(job.error)}` : "has ended"}`,
         `the old job keeps running. Correct the script and apply it again, or end the rebuild with STOP JOB '${id}'`,
       );
-    const hasTopics = job.tables?.some(({ topics, use }) => use === "read" && topics !== undefined) ?? false;
-    // Only Kafka's sources know their lag. The others have read what was there when their rows stop coming.
-    const lag = hasTopics ? (job["pending-records"] ?? null) : job["rows-per-second"] === 0 ? 0 : null;
-    const old = jobs.find(({ jid }) => jid === outdatedId);
-    const allowed = old?.state === "RUNNING" ? Math.ceil(old["rows-per-second"] ?? 0) : 0;
-    const checkpointMs = job["checkpoint-time"] ?? 0;
-    if (caughtUpAt !== null && checkpointMs > caughtUpAt) break;
-    if (lag !== null && lag <= allowed) caughtUpAt ??= checkpointMs;
+    const lag = job["pending-records"] ?? null;
     lagMax = Math.max(lagMax, lag ?? 0);
-    if (caughtUpAt === null) show(lagMax - (lag ?? lagMax), lagMax, `${lag ?? "?"} records to go`);
-    else show(1, 1, "waiting for its checkpoint");
+    show(lagMax - (lag ?? lagMax), lagMax, lag === 0 ? "waiting for its checkpoint" : `${lag ?? "?"} records to go`);
   }
-  await cancelJob(gateway, outdatedId);
 }

@@ -138,6 +138,8 @@ export interface ConnectorHost {
   /** Raises the notice for a gap in a topic that the job reads. Resolves when it is stored. */
   readonly onGap?: ((gap: PositionGap) => Promise<void>) | undefined;
   readonly offsetMark?: OffsetMark | undefined;
+  /** Set for a job that an earlier release has stored. It reads aborted records, and only records advance its time. */
+  readonly hasOldDefaults?: boolean | undefined;
   readonly skips?: RecordSkips | undefined;
   /** Raises the notice for a table that has stopped. Rejects if the job has to fail instead. */
   readonly onStop?: ((stop: TableStop) => Promise<void>) | undefined;
@@ -193,6 +195,8 @@ export interface SourceOutput {
   deliver(split: string, position: number, push: (input: RowInput) => void): Promise<void>;
   /** Call this within `push` if it has sent only the rows before `position`. A restart continues the split there. */
   stopAt?(split: string, position: number): void;
+  /** Says that all records were delivered that a split had at this time. Only for `Source.reportCatchUps`. */
+  onCaughtUp?(split: string, timeMs: number): Promise<void>;
   /** Ends a split, such as a Kafka partition: no more rows will come from it. Resolves when the query has been told. */
   end(split: string): Promise<void>;
   /** Numbers that each checkpoint stores beside the positions. Only a split's own subtask sets those about it. */
@@ -243,6 +247,8 @@ export interface Source {
   readonly isDivisible?: boolean;
   /** The table's own value of `table.exec.source.idle-timeout`. Null or missing: that setting counts. */
   readonly idleTimeoutMs?: number | null;
+  /** Asks the source, before it runs, to call `onCaughtUp` several times in each `idleMs`. Returns whether it will. */
+  reportCatchUps?(idleMs: number): boolean;
   /** Whether the split has records that were not delivered yet. Such a split does not become idle. Default: false. */
   hasBacklog?(split: string): boolean;
   /** Null or missing: the source's splits are read without regard to their watermarks. */

@@ -43,6 +43,8 @@ export interface ListedJob extends Partial<JobFigures> {
   readonly restarts?: number;
   readonly tables?: readonly { readonly use: "read" | "write"; readonly topics?: readonly string[] }[];
   readonly "checkpoint-time"?: number | null;
+  /** Whether the gateway will cancel an outdated job when this one has caught up. */
+  readonly "is-rebuilding"?: boolean;
 }
 
 export interface GatewayClientOptions {

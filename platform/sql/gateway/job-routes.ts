@@ -83,6 +83,7 @@ function overviewOf(status: JobStatus, jobs: Jobs, nowMs: number) {
     error: status.error,
     restarts: status.restarts,
     notices: status.notices,
+    "is-rebuilding": jobs.swaps.isPending(status.id),
     "checkpoint-time": status.checkpoint.checkpointedMs || null,
   };
 }

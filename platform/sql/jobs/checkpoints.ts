@@ -31,6 +31,7 @@ const kinds = {
   skips: 11,
   limitsWatermarks: 12,
   receipt: 13,
+  newSourceDefaults: 14,
 } as const;
 
 /** After this many bytes, the writes of a checkpoint bypass the store's log, so that the disk gets them only once. */
@@ -171,6 +172,15 @@ export class Checkpoints {
 
   limitWatermarks(): void {
     this.#store.write([{ key: keyOf(kinds.limitsWatermarks), value: Buffer.of(1) }]);
+  }
+
+  /** True for a job of release 0.4 or earlier. `ConnectorHost.hasOldDefaults` says what it keeps. */
+  get hasOldDefaults(): boolean {
+    return this.#store.get(keyOf(kinds.newSourceDefaults)) === null;
+  }
+
+  useNewDefaults(): void {
+    this.#store.write([{ key: keyOf(kinds.newSourceDefaults), value: Buffer.of(1) }]);
   }
 
   /** What the sinks' transaction has said about the rows of the held checkpoint. */

@@ -36,6 +36,7 @@ export interface JobHostOptions {
   readonly aheadMsMax?: number | undefined;
   readonly onNotice?: (notice: NoticeInit) => void;
   readonly offsetMark?: ConnectorHost["offsetMark"];
+  readonly hasOldDefaults?: boolean | undefined;
   readonly skips?: ConnectorHost["skips"];
   readonly storedSecrets?: ReadonlyMap<string, string> | undefined;
 }
@@ -82,6 +83,7 @@ export class JobHost {
       onGap: options.onGap,
       onNotice: options.onNotice,
       onStop: options.onStop,
+      hasOldDefaults: options.hasOldDefaults,
       skips: options.skips,
       offsetMark: options.offsetMark,
       logger,

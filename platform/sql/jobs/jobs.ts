@@ -10,6 +10,7 @@ import { movedHome, withHome } from "./job-home.ts";
 import type { MirroredJob } from "./job-mirror.ts";
 import type { JobSettings } from "./job-settings.ts";
 import { JobStore } from "./job-store.ts";
+import { JobSwaps } from "./job-swaps.ts";
 import type { JobBeginning, JobsOptions, NewJob } from "./new-job.ts";
 import { RunningJob } from "./running-job.ts";
 import { bulkMemtableBytes, noSavepointIn, openSavepoint } from "./savepoint.ts";
@@ -37,6 +38,7 @@ const bulkCacheBytes = mebibyte;
 const endedJobsMax = 100;
 
 export class Jobs {
+  readonly swaps: JobSwaps;
   readonly #options: JobsOptions;
   readonly #jobs = new Map<string, RunningJob>();
   readonly #memory = { cache: new BlockCache(cacheBytes), memtableBytes: new MemtableRoom(changesBytes) };
@@ -45,6 +47,7 @@ export class Jobs {
 
   constructor(options: JobsOptions) {
     this.#options = options;
+    this.swaps = new JobSwaps(options, (id) => this.find(id));
     this.#temporaryFolders = new TemporaryFolders(options);
   }
 
@@ -111,7 +114,10 @@ export class Jobs {
         );
       // This comes before the script, because a stored job without an owner runs without limits.
       if (job.guard !== undefined && !isStored) checkpoints.ownership = { ...job.guard.ownership, id, name: job.name };
-      if (!isContinued) checkpoints.limitWatermarks();
+      if (!isContinued) {
+        checkpoints.limitWatermarks();
+        checkpoints.useNewDefaults();
+      }
       copy = beginState(job, store.state, disk);
     } catch (error) {
       store
@@ -128,6 +134,7 @@ export class Jobs {
       .catch((error: unknown) => logger.warn({ id, err: error }, "a job's script could not be stored"));
     const running = new RunningJob(id, job, { store, copy, isContinued, outlivesFailure }, this.#options);
     this.#jobs.set(id, running);
+    this.swaps.onStarted(running);
     this.#forgetOldest();
     return running;
   }

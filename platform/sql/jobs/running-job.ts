@@ -98,6 +98,7 @@ export class RunningJob {
       onGap: (gap) => this.notices.onGap(gap),
       onStop: (stop) => this.#onStop(stop),
       skips: this.#skips,
+      hasOldDefaults: new Checkpoints(beginning.store.state).hasOldDefaults,
       offsetMark: job.script ? offsetMarkOf(job.plan.createJob(inspectingHost), job.settings) : undefined,
       aheadMsMax: this.#aheadMsMax,
       onNotice: (notice) => void this.notices.raise(notice).catch((error: unknown) => this.#run?.fail(error)),
@@ -560,6 +561,7 @@ export class RunningJob {
       storedSecrets: this.#host.secrets.stored,
       skips,
       offsetMark: this.#host.connector.offsetMark,
+      hasOldDefaults: this.#host.connector.hasOldDefaults,
       provesFreshness: this.proofs !== undefined,
       aheadMsMax: this.#aheadMsMax,
     };

@@ -160,6 +160,11 @@ export class SourceFeed implements SourceOutput {
     await this.#options.settled();
   }
 
+  async onCaughtUp(split: string, timeMs: number): Promise<void> {
+    for (let wait = this.#options.ready(); wait !== null; wait = this.#options.ready()) await wait;
+    this.#work(() => this.#splits.get(split)?.input.onWatermark(timeMs));
+  }
+
   stopAt(split: string, position: number): void {
     this.#stops.set(split, position);
   }

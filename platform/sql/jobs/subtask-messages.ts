@@ -40,6 +40,7 @@ export interface SubtaskJob extends SubtaskSettings {
   readonly storedSecrets?: ReadonlyMap<string, string>;
   /** How far a watermark may be ahead of the clock. */
   readonly aheadMsMax?: number;
+  readonly hasOldDefaults?: boolean | undefined;
   readonly offsetMark?: OffsetMark | undefined;
   readonly skips?: Pick<RecordSkips, "records">;
 }

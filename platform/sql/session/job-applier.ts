@@ -1,15 +1,24 @@
 // What `blum sql apply` asks of a session: its statements describe what should exist. A job that runs already is left
-// alone, changed in place, or rebuilt beside the old one, which the client cancels when the new one has caught up.
+// alone, changed in place, or rebuilt beside the old one, which is cancelled when the new one has caught up.
 import { type Clock, type Disk, type Logger, type Random, sleep, type Timers } from "@blumfeld/core/base";
 import type { Connectors } from "../connectors/index.ts";
 import { SqlError } from "../errors.ts";
 import type { JobGuard } from "../jobs/job-guard.ts";
+import { withOutdatedId } from "../jobs/job-swaps.ts";
 import type { Jobs, NewJob, RunningJob } from "../jobs/jobs.ts";
 import { stringType } from "../types/make.ts";
 import { generationSetting, writerNameOf } from "./apply-mode.ts";
 import type { Execution } from "./execution.ts";
 import { fixedExecution } from "./executions.ts";
-import { inPlaceWarnings, isSameJob, recoverySetting, sharedSinks, sinksOf, whyNotInPlace } from "./job-change.ts";
+import {
+  hasCommonSink,
+  inPlaceWarnings,
+  isSameJob,
+  recoverySetting,
+  sharedSinks,
+  sinksOf,
+  whyNotInPlace,
+} from "./job-change.ts";
 import { readJobScript } from "./job-script.ts";
 import { lateStarts } from "./late-starts.ts";
 import type { GuardedJob, SessionGuard } from "./session-guard.ts";
@@ -76,9 +85,10 @@ export class JobApplier {
     const isMeant = ({ definition }: RunningJob): boolean =>
       Boolean(definition.script) &&
       settingsOf(definition)["pipeline.name"] === name &&
-      (name !== undefined || sharedSinks(definition, job).length > 0);
+      (name !== undefined || hasCommonSink(definition, job));
     const all = this.#visibleJobs().filter(isMeant);
-    const live = all.filter(isLive).toReversed();
+    // Stored jobs resume in any order.
+    const live = all.filter(isLive).sort((one, other) => generationOf(other) - generationOf(one));
     return live.length > 0 ? live : all.slice(-1).filter(({ status }) => status.state !== "CANCELED");
   }
 
@@ -135,7 +145,11 @@ export class JobApplier {
   #otherWriters(job: NewJob, own: readonly RunningJob[]): string[] {
     const others = this.#visibleJobs().filter((each) => isLive(each) && !own.includes(each));
     return others.flatMap(({ definition, id, name }) =>
-      sharedSinks(job, definition).map((table) => `The job ${id} (${name}) writes ${table} too, and keeps running.`),
+      sharedSinks(job, definition).map((table) =>
+        hasCommonSink(job, definition)
+          ? `The job ${id} (${name}) writes ${table} too, and keeps running.`
+          : `The job ${id} (${name}) writes a table like ${table} at another address, and keeps running. If both addresses lead to one system, it gets the rows of both jobs.`,
+      ),
     );
   }
 
@@ -144,11 +158,17 @@ export class JobApplier {
     guarded: GuardedJob,
     { action, current, outdated }: Step,
   ): Promise<RunningJob | null> {
-    if (action === "unchanged") return current;
     const { admit, guard, jobs } = this.#options;
+    if (outdated !== null) await guard?.alter(outdated, null);
+    if (action === "unchanged") {
+      // A rebuild that release 0.4 has begun does not name its outdated job.
+      if (current !== null && outdated !== null) jobs.swaps.watch(current, outdated.id);
+      return current;
+    }
+    const script = withOutdatedId(wanted.script ?? "{}", outdated?.id);
     const ownGuard = await admit(guarded);
     const start = (settings: Readonly<Record<string, string>>): RunningJob =>
-      jobs.start({ ...withSettings(wanted, settings), guard: ownGuard });
+      jobs.start({ ...withSettings({ ...wanted, script }, settings), guard: ownGuard });
     if (current === null)
       return start(outdated === null ? {} : { [generationSetting]: `${generationOf(outdated) + 1}` });
     await guard?.alter(current, null);

@@ -1,6 +1,7 @@
 // Compares the job that a script asks for with one that runs, and decides how the one can become the other.
 
 import { isDeepStrictEqual } from "node:util";
+import { isAmong } from "../connectors/addresses.ts";
 import type { ConnectedTable } from "../connectors/connector.ts";
 import type { Connectors } from "../connectors/index.ts";
 import type { NewJob } from "../jobs/jobs.ts";
@@ -35,6 +36,47 @@ function placeOf({ path, table: { options } }: ConnectedTable): string {
   const all = new Map([...Object.entries(defaults), ...options]);
   const names = nameOptions.flatMap((name) => all.get(name) ?? []);
   return JSON.stringify([connector, names.length > 0 ? names : path]);
+}
+
+/** The options that say in which system, or in which of its databases, a table is. */
+const addressOption =
+  /(^|[.-])(bootstrap\.servers|ur[il]|hosts?|hostname|port|endpoint|warehouse|database|(database|schema)-name)$/;
+
+/** Logins and parameters can change while the system stays the same. */
+const bareAddress = (value = ""): string =>
+  value
+    .replace(/\/\/[^/]*@/g, "//")
+    .replace(/\?.*/s, "")
+    .replaceAll(";", ",");
+
+function isSameTable(one: ConnectedTable, other: ConnectedTable): boolean {
+  const names = [...one.table.options.keys(), ...other.table.options.keys()];
+  const agrees = (name: string): boolean => {
+    const first = bareAddress(one.table.options.get(name));
+    const second = bareAddress(other.table.options.get(name));
+    return first === second || isAmong(first, second);
+  };
+  // The address of a format's registry does not say where the rows are.
+  const addresses = names.filter((name) => addressOption.test(name) && !name.includes("-confluent."));
+  return placeOf(one) === placeOf(other) && addresses.every(agrees);
+}
+
+const tablesIn = ({ plan }: Definition, side: "sources" | "sinks"): ConnectedTable[] =>
+  plan.createJob(inspectingHost)[side].flatMap(({ table }) => table ?? []);
+
+/** Whether both jobs write a table with the same name at the same address. */
+export function hasCommonSink(one: Definition, other: Definition): boolean {
+  const others = tablesIn(other, "sinks");
+  return tablesIn(one, "sinks").some((table) => others.some((each) => isSameTable(table, each)));
+}
+
+function addressWarnings(old: Definition, wanted: Definition, side: "sources" | "sinks"): string[] {
+  const before = tablesIn(old, side);
+  const moved = tablesIn(wanted, side).filter((table) => !before.some((each) => isSameTable(table, each)));
+  return moved.map(
+    ({ path }) =>
+      `The table ${path[2]} has another address than in the running job, which ends and hands over its positions. If that is another system, rows will be missing: give the new job its own 'pipeline.name' instead.`,
+  );
 }
 
 /** The names of the tables that a job writes, by their places. */
@@ -79,13 +121,15 @@ export function whyNotInPlace(old: Definition, wanted: Definition, connectors: C
     : "another filter would leave rows in its table that it no longer updates";
 }
 
-/** Says what remains of the old job in its tables if the new one continues in place. */
-export const inPlaceWarnings = (old: Definition, wanted: Definition, connectors: Connectors): string[] =>
-  isDeepStrictEqual(stepsWithUpdates(old, connectors), stepsWithUpdates(wanted, connectors))
-    ? []
-    : [
-        `The rows of ${[...sinksOf(wanted).values()].join(", ")} keep the values of the old query until their keys change again.`,
-      ];
+/** Says what may be wrong in the tables if the new job continues in place. */
+export function inPlaceWarnings(old: Definition, wanted: Definition, connectors: Connectors): string[] {
+  const warnings = [...addressWarnings(old, wanted, "sources"), ...addressWarnings(old, wanted, "sinks")];
+  if (!isDeepStrictEqual(stepsWithUpdates(old, connectors), stepsWithUpdates(wanted, connectors)))
+    warnings.push(
+      `The rows of ${[...sinksOf(wanted).values()].join(", ")} keep the values of the old query until their keys change again.`,
+    );
+  return warnings;
+}
 
 /** The filters and computed columns through which rows may pass again when they change. */
 function stepsWithUpdates({ plan }: Definition, connectors: Connectors): string[] {

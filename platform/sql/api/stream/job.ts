@@ -179,19 +179,26 @@ class JobAssembly {
 
   #addSource(node: SourceNode, outputs: Outputs): void {
     const splits = new JoinedSplits(outputs);
-    const { timestamps } = node;
+    const timestamps = node.timestamps ?? { timeOf: null, outOfOrderMs: null, idleMs: 0 };
+    const { idleMs, ignoresWallClock, outOfOrderMs } = timestamps;
+    let followsClock = false;
     this.#sources.push({
       table: placeOf(node),
       columns: [],
       openSplit: () => {
         const split = splits.open();
-        const assigner = new AssignTimestamps(timestamps ?? { timeOf: null, outOfOrderMs: null, idleMs: 0 });
+        const assigner = new AssignTimestamps(timestamps, followsClock);
         const around = this.#prepare(assigner, node, node.name, split);
-        if ((timestamps?.idleMs ?? 0) > 0) this.#clocked.push(assigner);
+        if (idleMs > 0) this.#clocked.push(assigner);
         return around(assigner);
       },
       end: () => splits.end(),
-      open: (host) => node.open(host),
+      open(host) {
+        const source = node.open(host);
+        if (idleMs > 0 && outOfOrderMs !== null && !ignoresWallClock)
+          followsClock = source.reportCatchUps?.(idleMs) === true;
+        return source;
+      },
     });
   }
 

@@ -33,8 +33,16 @@ export class WatermarkStrategy<T> {
     return new WatermarkStrategy({ ...this.options, timeOf: timeOf as TimestampOptions["timeOf"] });
   }
 
-  /** A partition that has had no elements for `idleMs` milliseconds no longer holds back the watermark. */
+  /**
+   * A partition that has had no elements for `idleMs` milliseconds no longer stops the watermark. In a Kafka source
+   * without an end, its event time then follows the wall clock, `idleMs` behind it, so deadlines fire on a quiet topic.
+   */
   withIdleness(idleMs: number): WatermarkStrategy<T> {
     return new WatermarkStrategy({ ...this.options, idleMs });
+  }
+
+  /** Only elements advance the event time, as in Flink. Use this with `withIdleness` if new records have old times. */
+  withoutWallClock(): WatermarkStrategy<T> {
+    return new WatermarkStrategy({ ...this.options, ignoresWallClock: true });
   }
 }

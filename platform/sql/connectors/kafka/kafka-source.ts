@@ -14,6 +14,7 @@ import { SqlError } from "../../errors.ts";
 import { repeat } from "../../repeat.ts";
 import type { ConnectorHost, Source, SourceOutput } from "../connector.ts";
 import type { Alignment } from "../watermark-options.ts";
+import { CatchUpWatch } from "./catch-up-watch.ts";
 import { adminOptionsOf, consumerOptionsOf } from "./cluster-login.ts";
 import { ClusterWatch } from "./cluster-watch.ts";
 import { InputGaps } from "./input-gaps.ts";
@@ -42,6 +43,8 @@ export class KafkaSource implements Source {
   /** The topics with which this run has begun. Their further partitions are new, so all their records are wanted. */
   #knownTopics: ReadonlySet<string> = new Set();
   #hasReadAll = false;
+  #idleMs: number | null = null;
+  #delivering: MessageBatch | null = null;
   /** The partitions whose offsets are not committed to the consumer group yet, each with the offset of its next record. */
   readonly #read = new Map<string, TopicPartitionInput & { readonly offset: number }>();
   /** Settles when the last commit to the consumer group has succeeded or failed. */
@@ -87,7 +90,9 @@ export class KafkaSource implements Source {
       const reading = { signal: AbortSignal.any([signal, gaps.failed]), ...(until && { until }) };
       for await (const batch of consumer.batches(reading)) {
         this.#marks?.onBatch();
+        this.#delivering = batch;
         await gaps.inOrder(() => this.#deliver(batch, consumer, output));
+        this.#delivering = null;
         this.#marks?.onDelivered();
       }
       if (!signal.aborted) await gaps.settled();
@@ -99,14 +104,21 @@ export class KafkaSource implements Source {
     }
   }
 
+  reportCatchUps(idleMs: number): boolean {
+    if (this.#options.end !== null || this.#host.hasOldDefaults === true) return false;
+    this.#idleMs = idleMs;
+    return true;
+  }
+
   /** Looks for new partitions, and takes marks if the job wants them. */
   #watchTopics(
     consumer: Consumer,
     admin: Admin,
-    { report }: SourceOutput,
+    output: SourceOutput,
     addPartitions: () => Promise<void>,
   ): TimerHandle {
     const host = this.#host;
+    const { report } = output;
     const { discoveryMs } = this.#options;
     const searches = new OneAtATime();
     const search = async (): Promise<void> => (discoveryMs > 0 ? searches.run(addPartitions) : undefined);
@@ -114,9 +126,15 @@ export class KafkaSource implements Source {
     const timer = discoveryMs > 0 ? repeat(host.timers, discoveryMs, () => search().catch(warn)) : null;
     this.#marks = report && new KafkaMarks({ consumer, host, report, search, lookUpTopics: () => this.#topics(admin) });
     this.#marks?.start();
+    const idleMs = this.#idleMs;
+    const isDelivering = (split: string) => this.#delivering !== null && splitName(this.#delivering) === split;
+    const catchUps =
+      idleMs === null ? null : new CatchUpWatch({ consumer, host, output, idleMs, isDelivering, search });
+    void catchUps?.run();
     return {
       cancel: () => {
         timer?.cancel();
+        catchUps?.stop();
         this.#marks?.stop();
       },
     };
@@ -230,8 +248,15 @@ export class KafkaSource implements Source {
     const options = consumerOptionsOf(this.#options.properties, this.#host.login);
     // The search for new partitions sees only what the consumer's metadata has.
     const metadataAgeMsMax = Math.min(options.metadataAgeMsMax ?? 300_000, this.#options.discoveryMs || 300_000);
+    const isolationLevel = options.isolationLevel ?? (this.#host.hasOldDefaults ? undefined : "read_committed");
     // After a gap, the job goes on with the first record that is left, unless the table says otherwise.
-    return { ...options, autoOffsetReset: options.autoOffsetReset ?? "earliest", metadataAgeMsMax, autoCommit: false };
+    return {
+      ...options,
+      isolationLevel,
+      autoOffsetReset: options.autoOffsetReset ?? "earliest",
+      metadataAgeMsMax,
+      autoCommit: false,
+    };
   }
 
   #stopIn(place: TopicPartitionInput): PartitionStop | null {

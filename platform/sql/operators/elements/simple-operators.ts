@@ -49,6 +49,8 @@ export interface TimestampOptions {
   readonly outOfOrderMs: number | null;
   /** After this time without elements, the input counts as idle. 0: it never does. */
   readonly idleMs: number;
+  /** Whether only elements may advance the event time, even on a quiet topic. Default: false. */
+  readonly ignoresWallClock?: boolean;
   /** Whether the watermarks of the input count too. Default: only its end does. */
   readonly passesWatermarks?: boolean;
 }
@@ -56,12 +58,18 @@ export interface TimestampOptions {
 /** Gives the elements their event times, and makes watermarks of these. */
 export class AssignTimestamps extends HeldInput {
   readonly #options: TimestampOptions;
+  readonly #followsClock: boolean;
   #sent = Number.NEGATIVE_INFINITY;
   #seenAt: number | null = null;
   #isIdle = false;
 
-  constructor(options: TimestampOptions) {
+  /**
+   * `followsClock`: the input's watermarks are times of the wall clock up to which it was read. A quiet input then
+   * follows them instead of becoming idle, so it still holds back the other inputs during a backlog or an outage.
+   */
+  constructor(options: TimestampOptions, followsClock = false) {
     super();
+    this.#followsClock = followsClock;
     this.#options = options;
   }
 
@@ -80,13 +88,18 @@ export class AssignTimestamps extends HeldInput {
   }
 
   #send(value: unknown, time: number | null): void {
-    const { idleMs, outOfOrderMs } = this.#options;
+    const { idleMs } = this.#options;
     if (Number.isNaN(time))
       throw new TypeError("an element got the event time NaN: it must be milliseconds since 1970");
     if (idleMs > 0) this.#seenAt = this.host.now();
     if (this.#isIdle) this.#setIdle(false);
     this.output.onRow(rowKinds.insert, [value, time]);
-    if (outOfOrderMs === null || time === null) return;
+    if (time !== null) this.#advanceTo(time);
+  }
+
+  #advanceTo(time: number): void {
+    const { outOfOrderMs } = this.#options;
+    if (outOfOrderMs === null) return;
     const watermark = time - outOfOrderMs - 1;
     if (watermark <= this.#sent || this.host.eventTimes?.admits(watermark, false) === false) return;
     this.#sent = watermark;
@@ -98,12 +111,16 @@ export class AssignTimestamps extends HeldInput {
   }
 
   override onWatermark(time: number): void {
-    if (time === endOfInput || this.#options.passesWatermarks === true) super.onWatermark(time);
+    const { idleMs, passesWatermarks } = this.#options;
+    if (time === endOfInput || passesWatermarks === true) super.onWatermark(time);
+    // A record has its timestamp before it reaches the broker, so the time stays `idleMs` behind the clock.
+    else if (this.#followsClock && time - (this.#seenAt ?? time) >= idleMs) this.#advanceTo(Math.floor(time - idleMs));
   }
 
   override onClock(now: number): void {
     const { idleMs } = this.#options;
     this.#seenAt ??= now;
+    if (this.#followsClock) return;
     if (idleMs > 0 && !this.#isIdle && now - this.#seenAt >= idleMs) this.#setIdle(true);
   }
 
