@@ -21,3 +21,4 @@ export * from "./thread-group.ts";
 export type { ThreadProgram } from "./thread-program.ts";
 export * from "./time-limit.ts";
 export * from "./timer-wheel.ts";
+export * from "./user-program.ts";

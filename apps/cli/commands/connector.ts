@@ -1,12 +1,12 @@
 // `blum connector`: shows, creates and controls the connectors of a Connect worker, this project's or one written in Java.
 
-import { ConnectCallError, type ConnectClient, pathOf, type ShownStatus } from "@blumfeld/connect/client";
+import { pathOf, type ShownStatus } from "@blumfeld/connect/client";
 import { commandConfigVariable, profileOption } from "@blumfeld/terminal/connection/connection";
-import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
 import { textTable } from "@blumfeld/terminal/text-table";
 import { Command, Option } from "commander";
 import { exitIfNoticed, named, noticesText } from "../base/notice-text.ts";
+import { configErrors, storeConnector } from "../connect/connector-calls.ts";
 import { readConnectorFile } from "../connect/connector-file.ts";
 import { dryRun } from "../connect/dry-run.ts";
 import type { newPlugIn } from "../connect/plug-in/new-plug-in.ts";
@@ -143,40 +143,15 @@ async function list(io: CliIo, flags: ConnectorFlags): Promise<void> {
 async function create(io: CliIo, files: readonly string[], flags: ConnectorFlags): Promise<void> {
   const client = await clientOf(io, flags);
   const done: { readonly name: string; readonly isNew: boolean }[] = [];
-  for (const connector of files.map(readConnectorFile)) {
-    const isNew = !(await exists(client, connector.name));
-    if (isNew) await client.call("POST", "/connectors", connector);
-    else await client.call("PUT", `${pathOf(connector.name)}/config`, connector.config);
-    done.push({ name: connector.name, isNew });
-  }
+  for (const connector of files.map(readConnectorFile))
+    done.push({ name: connector.name, isNew: await storeConnector(client, connector) });
   report(io, flags, done, () => done.map(({ isNew, name }) => `${isNew ? "created" : "changed"} ${name}\n`).join(""));
-}
-
-async function exists(client: ConnectClient, name: string): Promise<boolean> {
-  try {
-    await client.call("GET", `${pathOf(name)}/config`);
-    return true;
-  } catch (error) {
-    if (error instanceof ConnectCallError && error.status === 404) return false;
-    throw error;
-  }
-}
-
-interface Validation {
-  readonly configs: readonly { readonly value: { readonly name: string; readonly errors: readonly string[] } }[];
 }
 
 async function validate(io: CliIo, files: readonly string[], flags: ConnectorFlags): Promise<void> {
   const client = await clientOf(io, flags);
   const checked: { readonly file: string; readonly errors: readonly string[] }[] = [];
-  for (const file of files) {
-    const { config, name } = readConnectorFile(file);
-    const kind = config["connector.class"] ?? "";
-    if (kind === "") throw new CliFailure(`${file} names no connector.class`, "`blum connector plugins` lists all");
-    const path = `/connector-plugins/${encodeURIComponent(kind)}/config/validate`;
-    const { configs } = (await client.call("PUT", path, { ...config, name })) as Validation;
-    checked.push({ file, errors: [...new Set(configs.flatMap(({ value }) => value.errors))] });
-  }
+  for (const file of files) checked.push({ file, errors: await configErrors(client, readConnectorFile(file), file) });
   report(io, flags, checked, () =>
     checked
       .map(({ errors, file }) =>

@@ -122,6 +122,19 @@ test.each([
   expect(await plan(text)).toEqual(before);
 });
 
+test("the plan and its result warn of added partitions", async () => {
+  await blum("topic", "create", "keyed");
+  await runBlumWith({ input: "1\n" }, "produce", "keyed", "-b", broker.bootstrap);
+  const [, warning] = await plan("topics: { keyed: { partitions: 2 } }");
+  expect(warning).toMatch(/warning: .*out of order/);
+  expect(await blum("apply", file)).toMatchObject({ code: 0, out: expect.stringContaining(warning!) });
+});
+
+test("the plan checks values", async () => {
+  const lines = await plan("topics: { fresh: { configs: { retention.ms: 30d } } }");
+  expect(lines[1]).toMatch(/cannot be made: .*30d/);
+});
+
 test("a topic may collide with one that the file deletes before", async () => {
   for (const text of ["topics: { a.b: {} }", "topics: { a.b: absent, a_b: {} }"]) {
     await plan(text);

@@ -3,17 +3,18 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileRulesIn } from "@blumfeld/host/disk";
-import { type CheckedSchema, checkSchema, differencesOf, parsed } from "@blumfeld/operations/schema/schema-check";
-import { type NewSchema, RegistryCallError, type SchemaVersion } from "@blumfeld/registry/client";
-import { type Incompatibility, SchemaError, schemaFormats } from "@blumfeld/schemas";
+import { type CheckedSchema, differencesOf, parsed } from "@blumfeld/operations/schema/schema-check";
+import { RegistryCallError } from "@blumfeld/registry/client";
+import { type Incompatibility, schemaFormats } from "@blumfeld/schemas";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
 import { textTable } from "@blumfeld/terminal/text-table";
 import { Command } from "commander";
+import { Registration, telling } from "../schema/registration.ts";
 import { type RegistryFlags, registryOf, withRegistry } from "../schema/registry-connection.ts";
-import { readable, readSchemaFiles, type SchemaFile, writeSchemaFile } from "../schema/schema-file.ts";
+import { readable, readSchemaFiles, writeSchemaFile } from "../schema/schema-file.ts";
 import { typeScriptOf } from "../schema/schema-types.ts";
-import { type LinkedFile, withUsedFiles } from "../schema/used-files.ts";
+import { withUsedFiles } from "../schema/used-files.ts";
 
 const examples = `
 Examples:
@@ -129,38 +130,17 @@ async function register(io: CliIo, paths: readonly string[], flags: SchemaFlags)
   const registry = await clientOf(io, flags);
   const registered: { readonly subject: string; readonly id: number }[] = [];
   const files = await withUsedFiles(readSchemaFiles(paths, flags.subject), registry);
-  const versions = new Map<LinkedFile, number | null>();
-  for (const file of files) {
-    const schema = withVersions(file, versions)!;
-    const { id } = await telling(file, () => registry.register(file.subject, schema));
-    registered.push({ subject: file.subject, id });
-    if (files.some(({ uses }) => uses.some((use) => use.file === file)))
-      versions.set(file, ((await registry.lookUp(file.subject, schema)) as SchemaVersion).version);
-  }
+  const registration = new Registration(registry, files);
+  for (const file of files) registered.push({ subject: file.subject, id: await registration.register(file) });
   report(io, flags, registered, () => registered.map(({ id, subject }) => `${subject}: id ${id}\n`).join(""));
-}
-
-/** The file's schema with references to the files that it uses. Null if one of these has no version in the registry. */
-function withVersions(file: LinkedFile, versions: ReadonlyMap<LinkedFile, number | null>): NewSchema | null {
-  const found = file.uses.map(({ file: used, name }) => ({
-    name,
-    subject: used.subject,
-    version: versions.get(used) ?? 0,
-  }));
-  if (found.some(({ version }) => version === 0)) return null;
-  return { type: file.type, text: file.text, references: [...file.references, ...found] };
 }
 
 async function check(io: CliIo, paths: readonly string[], flags: SchemaFlags): Promise<void> {
   const registry = await clientOf(io, flags);
   const checked: CheckedSchema[] = [];
-  const versions = new Map<LinkedFile, number | null>();
-  for (const file of await withUsedFiles(readSchemaFiles(paths, flags.subject), registry)) {
-    const schema = withVersions(file, versions);
-    const unregistered = schema === null ? await file.resolved() : null;
-    checked.push(await telling(file, () => checkSchema(registry, file.subject, schema ?? file, unregistered)));
-    versions.set(file, checked.at(-1)!.version);
-  }
+  const files = await withUsedFiles(readSchemaFiles(paths, flags.subject), registry);
+  const registration = new Registration(registry, files);
+  for (const file of files) checked.push(await registration.check(file));
   report(io, flags, checked, () => checked.map(verdictText).join(""));
   if (checked.some(({ differences }) => differences.length > 0)) process.exitCode = exitCode.failed;
 }
@@ -176,18 +156,6 @@ const differencesText = (differences: readonly Incompatibility[]): string =>
   differences
     .map(({ description, errorType, remedy }) => `  ${description} [${errorType}]\n    → ${remedy}\n`)
     .join("");
-
-/** Adds the file's path to errors about the schema in the file. */
-async function telling<Result>({ path }: SchemaFile, act: () => Promise<Result>): Promise<Result> {
-  try {
-    return await act();
-  } catch (error) {
-    if (error instanceof RegistryCallError && error.status === 422)
-      throw new CliFailure(`${path}: ${error.message}`, error.nextStep);
-    if (!(error instanceof SchemaError)) throw error;
-    throw new CliFailure(`${path}${error.path === "" ? "" : ` at ${error.path}`}: ${error.message}`);
-  }
-}
 
 async function diff(io: CliIo, subject: string, versions: readonly string[], flags: SchemaFlags): Promise<void> {
   const registry = await clientOf(io, flags);

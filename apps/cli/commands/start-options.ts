@@ -25,6 +25,8 @@ export interface StartFlags {
   readonly cores?: string;
   readonly with?: string;
   readonly demo?: boolean;
+  readonly apply?: string;
+  readonly watch?: boolean;
   readonly restore?: string;
   readonly servicesHost?: string;
   readonly eagerServices?: boolean;

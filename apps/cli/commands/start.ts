@@ -42,6 +42,7 @@ Examples:
   blum start -c server.properties --cores all  a broker for each core of this machine
   blum start --with all                        with every service but the balancer
   blum start --with all --restore /mnt/backup  everything from a backup, on an empty machine
+  blum start --apply . --watch                 develop a project: each save is applied, and restarts its workers
   blum start --demo                            a shop's events flow through a schema, connectors, SQL and Streams
   blum start --set log.retention.hours=24 --metrics :9400
 
@@ -84,6 +85,8 @@ export function createStartCommand(io: CliIo, services: readonly ServiceRow[] = 
       "start the services of --with at once, also those that could wait for their first request",
     )
     .option("--demo", "start services and a generated pipeline to look at; nothing is kept without --data")
+    .option("--apply <path>", "start the services of this project, apply it as `blum apply` does, and run its workers")
+    .option("--watch", "with --apply: after each save, apply the project with --yes and restart its workers")
     .option(
       "--services-host <host>",
       "where the services of --with listen; 0.0.0.0 opens them to other hosts (default 127.0.0.1, or the one address of --listen)",
@@ -97,7 +100,9 @@ export function createStartCommand(io: CliIo, services: readonly ServiceRow[] = 
   return withRestore(command)
     .addHelpText("after", examples)
     .action(async (typed: StartFlags) => {
-      const flags = typed.demo === true ? (await import("../demo/shop/demo-flags.ts")).withDemo(typed) : typed;
+      const chosen = typed.demo === true ? (await import("../demo/shop/demo-flags.ts")).withDemo(typed) : typed;
+      const project = await projectOf(io, chosen);
+      const flags = project?.startFlags(chosen) ?? chosen;
       if (flags.env === true && (flags.secure === true || flags.brokers !== undefined))
         throw new CliFailure(
           "--secure and --brokers create their own settings",
@@ -111,6 +116,7 @@ export function createStartCommand(io: CliIo, services: readonly ServiceRow[] = 
       const forConsole = isConsoleWanted(flags) ? flags.set.filter((text) => text.startsWith(consolePrefix)) : [];
       const given = { ...flags, set: flags.set.filter((text) => !forConsole.includes(text)), forConsole };
       const beside = await servicesOf(io, given, services);
+      if (project !== null) beside?.serve(project);
       const own = beside === null ? given : { ...given, set: beside.brokerSettings };
       warnOfAbsentServices(io, own);
       const restore = await restoreOf(io, flags);
@@ -125,6 +131,15 @@ function warnOfAbsentServices(io: CliIo, flags: StartFlags): void {
     const warning = hasBalancer && setting.startsWith("balancer.") ? null : absentServiceWarning(setting);
     if (warning !== null) io.error(`warning: ${warning}\n`);
   }
+}
+
+/** Reads the project that --apply names. Without this option, returns null and loads no code for projects. */
+async function projectOf(io: CliIo, flags: StartFlags) {
+  if (flags.apply === undefined && flags.watch === true)
+    throw new CliFailure("--watch has no effect without --apply", "add --apply PATH", exitCode.usage);
+  if (flags.apply === undefined) return null;
+  const { RunningProject } = await import("../project/running-project.ts");
+  return new RunningProject(io, flags.apply, flags);
 }
 
 /** Reads the backup that --restore names. Without this option, returns null and loads no code for backups. */

@@ -2,6 +2,7 @@
 import { sleep } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
 import { type KsqlClient, KsqlFailure, type PlanStep } from "@blumfeld/ksql/client";
+import type { Assumed } from "@blumfeld/registry/assumed";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, report } from "@blumfeld/terminal/io";
 import { plainText } from "@blumfeld/terminal/plain-text";
@@ -22,6 +23,7 @@ export interface ApplyFlags extends ShellFlags {
   readonly dryRun?: boolean;
   readonly yes?: boolean;
   readonly allowLoss?: boolean;
+  readonly assumed?: Assumed;
 }
 
 const lookEveryMs = 500;
@@ -81,7 +83,7 @@ const needsYes = ({ action, warnings }: PlanStep): boolean => action === "drop" 
 
 function stepsOf(client: KsqlClient, script: Script, flags: ApplyFlags): Promise<readonly PlanStep[]> {
   if (flags.allowLoss === true) client.properties.set("blumfeld.ksql.rebuild.allow.loss", "true");
-  return client.plan(script.text).catch((error: unknown) => {
+  return client.plan(script.text, undefined, flags.assumed).catch((error: unknown) => {
     // A message with a place counts its lines from the script's beginning.
     const refused = error instanceof KsqlFailure && !/^line \d/.test(error.message) ? error.statementText : null;
     const start = Math.max(0, script.text.indexOf(refused?.replace(/;$/, "").trim() ?? ""));

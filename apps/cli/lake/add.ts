@@ -11,7 +11,7 @@ import { clientOf } from "../connect/worker-flags.ts";
 import { registryOf } from "../schema/registry-connection.ts";
 import { withFormerOfTopic } from "./former-options.ts";
 import { catalogOf, catalogUrl, type LakeFlags } from "./lake-flags.ts";
-import { converterOptions, type Format, sampleTopic } from "./record-format.ts";
+import { converterOptions, type Format, type Sampler, sampleTopic } from "./record-format.ts";
 import { sourceOf, truncateAdvice } from "./source-of.ts";
 import { sinkNameOf, tableNameOf } from "./topic-routes.ts";
 
@@ -36,11 +36,14 @@ type Listed = Record<string, { readonly info?: { readonly config: Record<string,
 
 const usage = (problem: string, nextStep: string) => new CliFailure(problem, nextStep, exitCode.usage);
 
-/** The options that depend on what the topic holds. */
-async function readingOptions(io: CliIo, topic: string, flags: AddFlags) {
+export async function samplerOf(io: CliIo, topic: string, flags: AddFlags): Promise<Sampler> {
   // A topic without schemas needs no registry, so it does not matter whose registry has the default address.
   let registry: ReturnType<typeof registryOf> | undefined;
-  const sample = await sampleTopic(await clientOptionsOf(io, flags), topic, () => (registry ??= registryOf(io, flags)));
+  return await sampleTopic(await clientOptionsOf(io, flags), topic, () => (registry ??= registryOf(io, flags)));
+}
+
+/** The options that depend on what the topic holds. */
+async function readingOptions(topic: string, flags: AddFlags, sample: Sampler) {
   const isPlain = (format?: Format): boolean => format === "string" || format === "bytes";
   const value = isPlain(flags.format) ? null : await sample("value");
   const format = flags.format ?? value?.format;
@@ -107,12 +110,12 @@ export function sinkOptions(name: string, flags: AddFlags): Record<string, strin
   };
 }
 
-export async function addTable(io: CliIo, topic: string, flags: AddFlags): Promise<void> {
+/** The connector as the flags and the topic ask for it. */
+async function wantedSink(io: CliIo, topic: string, flags: AddFlags, sample?: Sampler) {
   const table = tableNameOf(topic, flags.table);
   const name = sinkNameOf(table);
   const common = sinkOptions(name, flags);
-  const { isChange, options } = await readingOptions(io, topic, flags);
-  const own = parsePairs("--set", flags.set ?? []);
+  const { isChange, options } = await readingOptions(topic, flags, sample ?? (await samplerOf(io, topic, flags)));
   const config: Record<string, string> = {
     "connector.class": "IcebergSink",
     topics: topic,
@@ -121,7 +124,13 @@ export async function addTable(io: CliIo, topic: string, flags: AddFlags): Promi
     ...(flags.partitionBy && { "iceberg.tables.default-partition-by": flags.partitionBy }),
     ...common,
   };
-  if (flags.dryRun === true) return io.out(`${JSON.stringify({ name, config }, null, 2)}\n`);
+  return { config, isChange, name, table };
+}
+
+/** The connector with what stays of an existing one. Nothing changes until `store` is called. */
+export async function plannedSink(io: CliIo, topic: string, flags: AddFlags, sample?: Sampler) {
+  const { config, isChange, name, table } = await wantedSink(io, topic, flags, sample);
+  const own = parsePairs("--set", flags.set ?? []);
   const worker = await clientOf(io, flags);
   const catalog = await catalogOf(io, flags);
   const listed = (await worker.call("GET", "/connectors?expand=info")) as Listed;
@@ -138,12 +147,27 @@ export async function addTable(io: CliIo, topic: string, flags: AddFlags): Promi
     const { topics } = former;
     if (topics !== topic)
       throw usage(`the table ${table} has the topic ${topics} already`, "choose another with --table");
-  } else if (existing === null) {
-    // A deleted connector leaves its offsets, at which the new table would begin.
-    const [deleted] = await withAdmin(io, flags, (admin) => admin.deleteGroups([`connect-${name}`]));
-    if (deleted?.error && !/NOT_FOUND|AUTHORIZATION/.test(deleted.error.code)) throw deleted.error;
   }
-  await worker.call("PUT", `${pathOf(name)}/config`, withFormerOfTopic(config, former ?? {}, own));
+  const connector = { name, config: withFormerOfTopic(config, former ?? {}, own) };
+  const store = async (): Promise<void> => {
+    if (former === null && existing === null) {
+      // A deleted connector leaves its offsets, at which the new table would begin.
+      const [deleted] = await withAdmin(io, flags, (admin) => admin.deleteGroups([`connect-${name}`]));
+      if (deleted?.error && !/NOT_FOUND|AUTHORIZATION/.test(deleted.error.code)) throw deleted.error;
+    }
+    await worker.call("PUT", `${pathOf(name)}/config`, connector.config);
+  };
+  return { connector, isChange, source, store, table, worker };
+}
+
+export async function addTable(io: CliIo, topic: string, flags: AddFlags): Promise<void> {
+  if (flags.dryRun === true) {
+    const { config, name } = await wantedSink(io, topic, flags);
+    return io.out(`${JSON.stringify({ name, config }, null, 2)}\n`);
+  }
+  const { connector, isChange, source, store, table } = await plannedSink(io, topic, flags);
+  await store();
+  const { config, name } = connector;
   const isUpsert = config["iceberg.tables.upsert-mode-enabled"] === "true";
   report(
     io,

@@ -1,7 +1,7 @@
 // Finds out from a topic's first records which converters read it, and whether it has the changes of a database.
 import { type ClientOptions, Consumer, type Message } from "@blumfeld/client";
 import { groupBy } from "@blumfeld/core/base";
-import type { RegistryClient } from "@blumfeld/registry/client";
+import type { NewSchema, RegistryClient } from "@blumfeld/registry/client";
 
 const converters = {
   json: { "": "JsonConverter", ".schemas.enable": "false" },
@@ -20,6 +20,9 @@ export interface Sample {
   readonly isChange: boolean;
 }
 
+/** Says what a topic's keys or values are. Null: that is not known. */
+export type Sampler = (part: "key" | "value") => Promise<Sample | null>;
+
 const registered = { AVRO: "avro", PROTOBUF: "protobuf", JSON: "json-schema" } as const;
 const envelopeFields = ["before", "after", "source", "op"];
 const samplesMax = 20;
@@ -27,13 +30,14 @@ const samplesMax = 20;
 export const converterOptions = (part: "key" | "value", format: Format): Record<string, string> =>
   Object.fromEntries(Object.entries(converters[format]).map(([name, value]) => [`${part}.converter${name}`, value]));
 
+export const sampleOfSchema = ({ text, type }: NewSchema): Sample => ({
+  format: registered[type],
+  isChange: ["Envelope", ...envelopeFields].every((name) => text.split(/\W/).includes(name)),
+});
+
 async function sampleOf(bytes: Buffer, subject: string, registry: () => Promise<RegistryClient>): Promise<Sample> {
   if (bytes[0] === 0 && bytes.length >= 5 && bytes.readInt32BE(1) > 0) {
-    const { text, type } = await (await registry()).schema(bytes.readInt32BE(1), subject);
-    return {
-      format: registered[type],
-      isChange: ["Envelope", ...envelopeFields].every((name) => text.split(/\W/).includes(name)),
-    };
+    return sampleOfSchema(await (await registry()).schema(bytes.readInt32BE(1), subject));
   }
   const text = bytes.toString();
   let json: Record<string, unknown> | null = null;

@@ -39,6 +39,9 @@ beforeAll(async () => {
   }
   writeFileSync(join(folder, "orders-value.avsc"), '"int"');
   writeFileSync(join(folder, "show.sql"), "SHOW TABLES;");
+  const sections = { schemas: "orders-value.avsc", connectors: { old: "absent" }, sql: "show.sql", ksql: "show.sql" };
+  for (const [name, section] of Object.entries(sections))
+    writeFileSync(join(folder, `${name}.yaml`), JSON.stringify({ [name]: section }));
   await blum(`ksql migrations new-project DIR ${devVariables.BLUM_KSQL}`);
 }, 180_000);
 afterAll(async () => {
@@ -62,6 +65,7 @@ const working = [
 
 test.each([
   ...working,
+  ...["schemas", "connectors", "sql", "ksql"].map((name) => `apply DIR/${name}.yaml`),
   "connector delete orders",
   "resync orders public.orders",
   "verify orders",

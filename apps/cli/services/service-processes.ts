@@ -23,6 +23,13 @@ import { mustRun, watchForWork } from "./work-watch.ts";
 /** How long the cluster may take to respond to a question about stored work. */
 const pollMsMax = 5_000;
 
+/** What uses the services, so it starts after them and stops before them. */
+interface Application {
+  start(surroundings: Surroundings, urls: Readonly<Record<string, string>>): Promise<void>;
+  stop(): Promise<void>;
+  kill(): void;
+}
+
 export class ServiceProcesses {
   /** The settings from `--set` that are for the broker and not for a service. */
   readonly brokerSettings: readonly string[];
@@ -34,6 +41,7 @@ export class ServiceProcesses {
   /** Looks for the work of dormant services. */
   #admin: Admin | null = null;
   #demo: ShopDemo | null = null;
+  #application: Application | null = null;
   #onAddress = (): void => {};
 
   /** Creates the services that `--with` names. Throws CliFailure for a name that is not a service. */
@@ -108,6 +116,12 @@ export class ServiceProcesses {
     if (this.#flags.json === true) this.#io.error(reach);
     else this.#io.out(reach + howToReach(reached, surroundings));
     if (demo !== null) this.#announceDemo();
+    await this.#application?.start(surroundings, Object.fromEntries(reached.map(({ row, url }) => [row.name, url])));
+  }
+
+  /** Call this before `start`. */
+  serve(application: Application): void {
+    this.#application = application;
   }
 
   /** Resolves when `start` has given every service its address. */
@@ -133,7 +147,7 @@ export class ServiceProcesses {
   /** Stops the services. One that has not ended after its `shutdown.graceful.ms` is killed. */
   async stop(): Promise<void> {
     this.#stop.abort();
-    await this.#demo?.stop();
+    await Promise.all([this.#demo?.stop(), this.#application?.stop()]);
     const stops = new Map<ServiceProcess, Promise<void>>();
     for (const service of this.#services.toReversed())
       stops.set(service, service.stop(Promise.all(this.#usersOf(service.row).map((user) => stops.get(user)))));
@@ -142,6 +156,7 @@ export class ServiceProcesses {
   }
 
   killAll(): void {
+    this.#application?.kill();
     for (const service of this.#services) service.kill();
   }
 

@@ -107,9 +107,10 @@ export async function quotaChanges(admin: Admin, wanted: readonly DesiredQuota[]
       const from = has[quota];
       return from === undefined ? `${quota}=${value}` : `${quota} ${from} → ${value ?? "none"}`;
     });
-    const make = async (to: Admin, validateOnly = false): Promise<void> =>
+    const send = async (to: Admin, validateOnly: boolean): Promise<void> =>
       throwRefused(await to.alterQuotas([{ entity, values: Object.fromEntries(changed) }], { validateOnly }));
-    const validate = (to: Admin): Promise<void> => make(to, true);
+    const validate = (to: Admin): Promise<void> => send(to, true);
+    const make = (to: Admin): Promise<void> => send(to, false);
     return [{ action: there.has(name) ? "change" : "create", kind: "quota", name, details, make, validate }];
   });
 }

@@ -26,6 +26,20 @@ export interface DesiredUser {
   readonly passwordVariable: string;
 }
 
+/** A connector's settings, or the file that has them. */
+export type DesiredConnector = { readonly file: string } | { readonly config: Readonly<Record<string, string>> };
+
+/** The options of `blum lake add TOPIC`. */
+export interface DesiredTable {
+  readonly table?: string;
+  readonly key?: string;
+  readonly append?: boolean;
+  readonly partitionBy?: string;
+  readonly interval?: string;
+  readonly format?: string;
+  readonly set: Settings;
+}
+
 export type Absent = "absent";
 
 export interface DesiredState {
@@ -40,16 +54,44 @@ export interface DesiredState {
   readonly users: ReadonlyMap<string, DesiredUser | Absent>;
   /** A team is made exactly as the file has it: members that the file does not list leave the team. */
   readonly teams: ReadonlyMap<string, Partial<Team> | Absent>;
+  /** Schema files, and folders of them. */
+  readonly schemas: readonly string[];
+  readonly connectors: ReadonlyMap<string, DesiredConnector | Absent>;
+  /** The database URL of each outbox relay, or "absent", by the name of its connector. */
+  readonly outbox: ReadonlyMap<string, string>;
+  /** Script files, in the order in which they are applied. */
+  readonly ksql: readonly string[];
+  readonly sql: readonly string[];
+  /** Lake tables, by their topics. */
+  readonly lake: ReadonlyMap<string, DesiredTable>;
+  /** The programs that `blum start --apply` runs, each with its arguments. */
+  readonly workers: ReadonlyMap<string, readonly string[]>;
 }
 
-const sections = ["topics", "brokers", "groups", "acls", "absentAcls", "quotas", "users", "teams"] as const;
+const sections = [
+  "topics",
+  "brokers",
+  "groups",
+  "acls",
+  "absentAcls",
+  "quotas",
+  "users",
+  "teams",
+  "schemas",
+  "connectors",
+  "outbox",
+  "ksql",
+  "sql",
+  "lake",
+  "workers",
+] as const;
 const entityNames = ["user", "clientId", "ip"] as const;
 const fileBytesMax = 16 * mebibyte;
 
 /** Parses the YAML text. If it is not a valid desired state, throws an OperationFailure that says where in the file the problem is. */
 export function parseDesiredState(text: string, file: string): DesiredState {
   const fail = (problem: string): never => {
-    throw new OperationFailure(`${file}: ${problem}`, "docs/operations.md shows what such a file holds", {
+    throw new OperationFailure(`${file}: ${problem}`, "docs/projects.md shows what such a file holds", {
       isInvalidInput: true,
     });
   };
@@ -76,6 +118,17 @@ export function parseDesiredState(text: string, file: string): DesiredState {
     quotas: reader.list(root.quotas, "quotas").map((value, index) => reader.quota(value, `quotas[${index}]`)),
     users: reader.each(root.users, "users", (value, at) => (value === "absent" ? value : reader.user(value, at))),
     teams: reader.each(root.teams, "teams", (value, at) => (value === "absent" ? value : reader.team(value, at))),
+    schemas: reader.paths(root.schemas, "schemas"),
+    connectors: reader.each(root.connectors, "connectors", (value, at) =>
+      value === "absent" ? value : reader.connector(value, at),
+    ),
+    outbox: reader.each(root.outbox, "outbox", (value, at) =>
+      typeof value === "string" ? value : fail(`${at} should be the URL of a PostgreSQL database, or absent`),
+    ),
+    ksql: reader.paths(root.ksql, "ksql"),
+    sql: reader.paths(root.sql, "sql"),
+    lake: reader.each(root.lake, "lake", (value, at) => reader.table(value, at)),
+    workers: reader.each(root.workers, "workers", (value, at) => reader.command(value, at)),
   };
 }
 
@@ -182,6 +235,36 @@ class Reader {
       ksqlServiceId: word(given.ksqlServiceId ?? "", `${at}.ksqlServiceId`),
     };
     return Object.fromEntries(Object.entries(team).filter(([name]) => name in given));
+  }
+
+  /** One path, or a list of them. */
+  paths(value: unknown, at: string): string[] {
+    const paths = this.list(typeof value === "string" ? [value] : value, at).map((one, index) =>
+      typeof one === "string" && one !== "" ? one : this.#fail(`${at}[${index}] should be a path`),
+    );
+    return [...new Set(paths)];
+  }
+
+  connector(value: unknown, at: string): DesiredConnector {
+    return typeof value === "string" ? { file: value } : { config: this.#givenSettings(value, at) };
+  }
+
+  table(value: unknown, at: string): DesiredTable {
+    const names = ["table", "key", "append", "partitionBy", "interval", "format", "set"];
+    const { append = false, set, ...rest } = this.record(value ?? {}, at, names);
+    if (typeof append !== "boolean") return this.#fail(`${at}.append should be true or false`);
+    if (append && rest.key !== undefined) this.#fail(`${at} has both append and key, which exclude each other`);
+    return { ...this.#givenSettings(rest, at), append, set: this.settings(set ?? {}, `${at}.set`) };
+  }
+
+  command(value: unknown, at: string): string[] {
+    if (Array.isArray(value) && value[0] && value.every((word) => typeof word !== "object")) return value.map(String);
+    return this.#fail(`${at} should be a list of a program and its arguments, such as [node, worker.js]`);
+  }
+
+  #givenSettings(value: unknown, at: string): Record<string, string> {
+    const pairs = Object.entries(this.settings(value, at));
+    return Object.fromEntries(pairs.filter((pair): pair is [string, string] => pair[1] !== null));
   }
 
   #count(value: unknown, at: string): number {

@@ -12,7 +12,13 @@ export interface PlannedChange {
   readonly obstacle?: string;
   /** Whether only an attempt can show that the user has the permission. */
   readonly mayBeDenied?: boolean;
+  /** What the change endangers. */
+  readonly warnings?: readonly string[];
+  /** Whether the change is made only with `--yes`. */
+  readonly needsYes?: boolean;
+  /** Set for a script that matches its server. It is not shown, but `make` still waits for an unfinished rebuild. */
+  readonly isUnchanged?: boolean;
   /** Rejects if the cluster would refuse the change. Changes nothing. */
   validate?(admin: Admin): Promise<void>;
-  make(admin: Admin): Promise<void>;
+  make(admin: Admin, warn?: (warning: string) => void): Promise<void>;
 }

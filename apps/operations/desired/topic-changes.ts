@@ -2,6 +2,7 @@
 import type { Admin, TopicDescription } from "@blumfeld/client";
 import { followsSetting } from "@blumfeld/core/model";
 import { throwRefused } from "../base/refused-items.ts";
+import { addPartitions, growthWarnings } from "../partitions/growth.ts";
 import type { Absent, DesiredTopic } from "./desired-state.ts";
 import type { PlannedChange } from "./planned-change.ts";
 import { alter, differences, differenceText } from "./setting-changes.ts";
@@ -22,7 +23,8 @@ export async function topicChanges(
     known.length === 0 ? [] : admin.describeTopics(known),
     known.length === 0 ? [] : admin.describeConfigs(known.map((name) => ({ type: "topic" as const, name }))),
   ]);
-  return [...wanted].flatMap(([name, topic]): PlannedChange[] => {
+  const grown = new Map<string, number>();
+  const changes = [...wanted].flatMap(([name, topic]): PlannedChange[] => {
     const at = known.indexOf(name);
     if (topic === "absent") return at < 0 ? [] : [deletion(topics[at]!)];
     if (at < 0) return [creation(name, topic)];
@@ -33,18 +35,27 @@ export async function topicChanges(
     const change = growth(described, topic);
     const details = [...change.details, ...changed.map(differenceText)];
     if (details.length === 0) return [];
-    const make = async (to: Admin, validateOnly = false): Promise<void> => {
-      if (change.partitions !== null)
-        throwRefused(await to.createPartitions([{ name, count: change.partitions }], { validateOnly }));
-      if (changed.length > 0) await alter(to, "topic", name, changed, validateOnly);
+    const count = change.partitions;
+    if (count !== null) grown.set(name, count);
+    const validate = async (to: Admin): Promise<void> => {
+      if (count !== null) throwRefused(await to.createPartitions([{ name, count }], { validateOnly: true }));
+      if (changed.length > 0) await alter(to, "topic", name, changed, true);
     };
-    const validate = (to: Admin): Promise<void> => make(to, true);
+    const make: PlannedChange["make"] = async (to, warn) => {
+      if (count !== null) for (const warning of await addPartitions(to, name, count)) warn?.(warning);
+      if (changed.length > 0) await alter(to, "topic", name, changed);
+    };
     const follows = entries.find((entry) => entry.name === followsSetting)?.value;
     const obstacle = followedPattern.test(follows ?? "") ? followingObstacle : change.obstacle;
     return [
       { action: "change", kind: "topic", name, details, ...(obstacle === null ? {} : { obstacle }), make, validate },
     ];
   });
+  for (const [at, change] of changes.entries()) {
+    const count = grown.get(change.name);
+    if (count !== undefined) changes[at] = { ...change, warnings: await growthWarnings(admin, change.name, count) };
+  }
+  return changes;
 }
 
 function deletion({ authorizedOperations, name }: TopicDescription): PlannedChange {
@@ -93,5 +104,9 @@ function growth({ name, partitions }: TopicDescription, wanted: DesiredTopic): G
   if (wanted.partitions === undefined || wanted.partitions === count) return { details, partitions: null, obstacle };
   details.push(`partitions ${count} → ${wanted.partitions}`);
   if (wanted.partitions > count) return { details, partitions: wanted.partitions, obstacle };
-  return { details, partitions: null, obstacle: "partitions cannot be removed; create a new topic with fewer" };
+  return {
+    details,
+    partitions: null,
+    obstacle: "partitions cannot be removed; create a new topic with fewer, as `blum topic repartition` does",
+  };
 }

@@ -70,6 +70,12 @@ export function declareAbout(declare: Declare, parts: RestParts): void {
     const { plugin } = request.params;
     if (plugins.connector(plugin!)?.class !== connector.class)
       throw new HttpError(400, `Included connector type ${kind} does not match request type ${plugin}`);
+    if (request.query.get("new") === "true" && request.user.name !== null) {
+      // `blum apply` asks before its first change whether the user may create a connector of this name.
+      const right = { operation: "write", type: "connector", name: config.name ?? "" } as const;
+      await parts.rights.requireFreeName(request.user, right);
+      await parts.rights.require(request.user, right, { owner: request.user.name });
+    }
     parts.budgets.transforms.check(await parts.rights.of(request.user), commaList(config.transforms).length, 0);
     const refusals = await parts.connectorRights.refusals(request.user, config);
     // A form begins with an empty configuration. What only the defaults would need is therefore an error of the setting.

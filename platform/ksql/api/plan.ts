@@ -18,11 +18,15 @@ const isDefinition = (statement: Statement): statement is Definition =>
   (definitionKinds as readonly string[]).includes(statement.kind);
 
 /** Tries each statement of a script on a copy of the catalog, and returns what `blum ksql apply` would do with it. */
-export async function planScript(script: Script, call: ApiCall): Promise<{ readonly steps: readonly PlanStep[] }> {
+export async function planScript(
+  script: Script,
+  call: ApiCall,
+  cluster = call.access.cluster,
+): Promise<{ readonly steps: readonly PlanStep[] }> {
   // Another user's repeated statement would normally take a source over. Here it counts as unchanged, whoever owns it.
   const owns = () => true;
   const { defaults, properties, variables } = script.session;
-  const draft = new ClusterDraft(call.access.cluster);
+  const draft = new ClusterDraft(cluster);
   const steps: PlanStep[] = [];
   let session = new Session(defaults, { "blumfeld.ksql.rebuild": "needed", ...properties }, variables);
   let { catalog } = call.backend;

@@ -5,6 +5,7 @@ import type { Timers } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
 import { answer, type HttpRequest, type MediaTypes, type ServiceContext } from "@blumfeld/service";
 import { errorText, SqlError } from "../base/errors.ts";
+import { assumedCluster } from "./assumed.ts";
 import type { Backend } from "./base/backend.ts";
 import { apiError, clientErrorOf } from "./base/errors.ts";
 import { type Api, ApiCall, objectOf, scriptOf } from "./base/request.ts";
@@ -41,7 +42,8 @@ function declareStatementRoutes(http: Http, api: Api): void {
   });
   http.route("POST", "/blumfeld/v1/plan", { isChange: false }, async (request) => {
     const call = new ApiCall(api, request);
-    return planScript(await scriptOf(request.body, "ksql", call), call);
+    const cluster = assumedCluster(call.access.cluster, objectOf(request.body, "The request's body").assumed);
+    return planScript(await scriptOf(request.body, "ksql", call), call, cluster);
   });
   const query = (member: "ksql" | "sql", forms: Parameters<typeof formFor>[1]) => async (request: HttpRequest) => {
     const call = new ApiCall(api, request);

@@ -98,9 +98,12 @@ export class KsqlClient {
     return (response.json() as { readonly dismissed: readonly string[] }).dismissed;
   }
 
-  /** What it takes to bring the server to a script's definitions. Nothing is changed. Only Blumfeld's server has this. */
-  async plan(script: string, signal?: AbortSignal): Promise<readonly PlanStep[]> {
-    const response = await this.#call("/blumfeld/v1/plan", this.#request(script), requestMsMax, signal);
+  /**
+   * What it takes to bring the server to a script's definitions. Nothing is changed. Only Blumfeld's server has this.
+   * In `assumed`, `blum apply` names the topics and schemas that it will create first.
+   */
+  async plan(script: string, signal?: AbortSignal, assumed?: object): Promise<readonly PlanStep[]> {
+    const response = await this.#call("/blumfeld/v1/plan", this.#request(script, assumed), requestMsMax, signal);
     const steps = (response.json() as { steps?: readonly PlanStep[] } | undefined)?.steps;
     if (steps === undefined) throw unexpectedResponse(this.url, response.text());
     return steps;
@@ -172,8 +175,9 @@ export class KsqlClient {
   }
 
   /** Returns the body of a request: the statements, and the session that this client keeps. */
-  #request(statements: string): string {
+  #request(statements: string, assumed?: object): string {
     return JSON.stringify({
+      assumed,
       ksql: withSemicolon(statements),
       streamsProperties: Object.fromEntries(this.properties),
       sessionVariables: Object.fromEntries(this.variables),

@@ -1,6 +1,7 @@
 // Finds the columns of topics whose records have their schema in a Schema Registry.
 import { DataError, type Schema } from "@blumfeld/connect";
 import { registeredData } from "@blumfeld/connect/registered-data";
+import { type AssumedSchema, withAssumedSchemas } from "@blumfeld/registry/assumed";
 import { RegistryCallError, RegistryClient, type RegistryConnection } from "@blumfeld/registry/client";
 import { readIndexes } from "@blumfeld/registry/framing";
 import { HeaderIds, schemaHeader } from "@blumfeld/registry/header-ids";
@@ -41,11 +42,12 @@ export class RegisteredSchemas {
   readonly #client: RegistryClient;
   readonly #headerIds: HeaderIds;
 
-  constructor(connection: RegistryConnection | null) {
+  constructor(connection: RegistryConnection | null, assumed: readonly AssumedSchema[] = []) {
     this.#isNamed = connection !== null;
     this.#url = String(connection?.url ?? defaultRegistryUrl);
-    this.#client = new RegistryClient(connection ?? { url: defaultRegistryUrl, retryCount: 0 });
-    this.#headerIds = new HeaderIds(this.#client);
+    const client = new RegistryClient(connection ?? { url: defaultRegistryUrl, retryCount: 0 });
+    this.#client = withAssumedSchemas(client, assumed);
+    this.#headerIds = new HeaderIds(client);
   }
 
   /** If a header names the schema of a key or value, returns the bytes with its id in front. Else as they are. */

@@ -11,6 +11,7 @@ import {
   type Message,
 } from "@blumfeld/client";
 import { sum } from "@blumfeld/core/base";
+import { type Assumed, nothingAssumed } from "@blumfeld/registry/assumed";
 import type { RegistryConnection } from "@blumfeld/registry/client";
 import type { ConnectorHost } from "../connectors/connector.ts";
 import type { ClusterLogin } from "../connectors/kafka/cluster-login.ts";
@@ -75,6 +76,7 @@ export class TopicTables {
   readonly #schemas: RegisteredSchemas;
   readonly #watch: ClusterWatch;
   readonly #user: TopicUser | undefined;
+  readonly #assumed: Assumed;
 
   /**
    * `properties`: the settings of Kafka's clients, such as `bootstrap.servers`. `registry`: the Schema Registry with the schemas of the records; null if the
@@ -85,10 +87,12 @@ export class TopicTables {
     registry: RegistryConnection | null,
     host: Pick<ConnectorHost, "timers" | "warn">,
     user?: TopicUser,
+    assumed = nothingAssumed,
   ) {
+    this.#assumed = assumed;
     this.#user = user;
     this.#properties = properties;
-    this.#schemas = new RegisteredSchemas(registry);
+    this.#schemas = new RegisteredSchemas(registry, assumed.schemas);
     this.#watch = new ClusterWatch(new Map(Object.entries(properties)), { ...host, login: user?.login });
   }
 
@@ -115,7 +119,9 @@ export class TopicTables {
     const isListed = (await this.#listed()).includes(topic);
     const isReadable = isListed && (this.#user === undefined || (await this.#user.usable([topic])).get(topic) === true);
     if (!isReadable) await this.#user?.require(topic, operation);
-    if (!isListed) return null;
+    const coming = this.#assumed.topics.find(({ name }) => name === topic);
+    if (coming?.partitions === 0) return null;
+    if (!isListed) return coming === undefined ? null : await this.#emptyTables(topic);
     const { options } = consumerOptionsFromProperties(this.#properties);
     // A quick sample needs little of each place, so a large fetch would be wasted.
     const fetches = size === "quick" ? { partitionBytesMax: 64 * 1024 } : {};
@@ -144,6 +150,14 @@ export class TopicTables {
       metadata: metadataOf(records),
       latenessMs: lateness.msMax,
     };
+  }
+
+  /** The tables that a topic will have when it has just been created. */
+  async #emptyTables(topic: string): Promise<TablesOfTopic> {
+    const format = (await this.#schemas.formatOf(topic, [])) ?? rawFormat;
+    const records = this.#table(topic, format, []);
+    const rows = format.rows ? this.#table(topic, format.rows, format.rows.key) : null;
+    return { records, rows, newest: records, times: new Map(), metadata: metadataOf([]), latenessMs: 0 };
   }
 
   #table(topic: string, format: TopicFormat, key: readonly string[]): CatalogTable {

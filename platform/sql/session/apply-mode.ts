@@ -1,4 +1,5 @@
 // The settings by which `blum sql apply` tells a session that its statements describe what should exist.
+import { type Assumed, parseAssumed } from "@blumfeld/registry/assumed";
 import type { Catalogs } from "../catalog/catalogs.ts";
 import { remoteTypeOf } from "../catalog/remote/remote-options.ts";
 import { SqlError } from "../errors.ts";
@@ -14,6 +15,17 @@ export type ApplyMode = "off" | "plan" | "run";
 
 export const applyModeOf = (settings: ReadonlyMap<string, string>): ApplyMode =>
   new SettingReader(settings).choice(applySetting, ["off", "plan", "run"]);
+
+/** The topics and schemas that a plan takes for granted, as JSON. */
+export const assumedSetting = "blumfeld.apply.assumed";
+
+export function assumedIn(settings: ReadonlyMap<string, string>): Assumed | undefined {
+  const json = settings.get(assumedSetting);
+  if (json === undefined) return undefined;
+  const assumed = applyModeOf(settings) === "plan" ? parseAssumed(json) : null;
+  if (assumed !== null) return assumed;
+  throw new SqlError("validate", `${assumedSetting} is only for a plan, and must have the lists topics and schemas.`);
+}
 
 /** A rebuilt job has other transactional ids than the old one, which it would fence otherwise. */
 export const writerNameOf = (name: string, generation: string | undefined): string =>

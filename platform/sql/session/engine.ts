@@ -19,6 +19,7 @@ import { Jobs, type StoredJob } from "../jobs/jobs.ts";
 import type { SubtaskThreads } from "../jobs/subtask-messages.ts";
 import { valueForms } from "../plan/build/object-forms.ts";
 import type { Statement } from "../syntax/statements.ts";
+import { assumedIn } from "./apply-mode.ts";
 import { discoverTopics } from "./discover.ts";
 import type { StatementRunner } from "./execution.ts";
 import { checkForFlink } from "./flink-check.ts";
@@ -151,16 +152,23 @@ export class SqlEngine {
     };
     const topics = cluster === undefined ? null : new TopicTables(cluster, registry ?? null, { timers, warn });
     const findUser = guard?.topicUser ?? null;
-    const open = async (): Promise<TopicTables> => {
-      if (findUser === null) return topics!;
+    const open = async ({ state }: Session): Promise<TopicTables> => {
+      const assumed = assumedIn(state.settings);
+      if (findUser === null)
+        return assumed === undefined
+          ? topics!
+          : new TopicTables(cluster!, registry ?? null, { timers, warn }, undefined, assumed);
       const user = await findUser();
       const { data, registry: asUser = null } = user.login;
-      return new TopicTables({ "bootstrap.servers": data.bootstrapServers }, asUser, { timers, warn }, user);
+      return new TopicTables({ "bootstrap.servers": data.bootstrapServers }, asUser, { timers, warn }, user, assumed);
     };
     const discover =
       topics === null && findUser === null
         ? {}
-        : { discover: (statement: Statement, session: Session) => discoverTopics(open, statement, session) };
+        : {
+            discover: (statement: Statement, session: Session) =>
+              discoverTopics(() => open(session), statement, session),
+          };
     return new LocalRunner({ ...this.#options, jobs: this.jobs, connectors, planner, settings, ...discover, ...more });
   }
 

@@ -7,7 +7,7 @@ import type { Connectors } from "../connectors/index.ts";
 import type { NewJob } from "../jobs/jobs.ts";
 import { inspectingHost } from "../jobs/runnable-plan.ts";
 import { claimParts, jobShapes, newParts } from "../jobs/state-parts.ts";
-import { applySetting, generationSetting } from "./apply-mode.ts";
+import { applySetting, assumedSetting, generationSetting } from "./apply-mode.ts";
 import { readJobScript } from "./job-script.ts";
 
 export type Definition = Pick<NewJob, "plan" | "script" | "settings" | "timeZone">;
@@ -15,7 +15,13 @@ export type Definition = Pick<NewJob, "plan" | "script" | "settings" | "timeZone
 export const recoverySetting = "execution.state-recovery.path";
 
 /** These say how a job began, and not what it does. */
-const startSettings = new Set([applySetting, generationSetting, recoverySetting, "execution.savepoint.path"]);
+const startSettings = new Set([
+  applySetting,
+  assumedSetting,
+  generationSetting,
+  recoverySetting,
+  "execution.savepoint.path",
+]);
 
 export function isSameJob(one: Definition, other: Definition): boolean {
   const essence = ({ script }: Definition) => {

@@ -1,0 +1,39 @@
+// Reads, validates and stores a connector's settings, for `blum connector` and `blum apply`.
+import { ConnectCallError, type ConnectClient, type ConnectorFile, pathOf } from "@blumfeld/connect/client";
+import { CliFailure } from "@blumfeld/terminal/failure";
+
+interface Validation {
+  readonly configs: readonly { readonly value: { readonly name: string; readonly errors: readonly string[] } }[];
+}
+
+/** Null if there is no such connector. */
+export async function storedConfig(client: ConnectClient, name: string): Promise<ConnectorFile["config"] | null> {
+  try {
+    return (await client.call("GET", `${pathOf(name)}/config`)) as ConnectorFile["config"];
+  } catch (error) {
+    if (error instanceof ConnectCallError && error.status === 404) return null;
+    throw error;
+  }
+}
+
+/** `origin` says in a message where the settings come from. With `isNew`, our worker also checks the name. */
+export async function configErrors(
+  client: ConnectClient,
+  { config, name }: ConnectorFile,
+  origin: string,
+  isNew = false,
+) {
+  const kind = config["connector.class"] ?? "";
+  if (kind === "") throw new CliFailure(`${origin} names no connector.class`, "`blum connector plugins` lists all");
+  const path = `/connector-plugins/${encodeURIComponent(kind)}/config/validate${isNew ? "?new=true" : ""}`;
+  const { configs } = (await client.call("PUT", path, { ...config, name })) as Validation;
+  return [...new Set(configs.flatMap(({ value }) => value.errors))];
+}
+
+/** Creates or changes the connector. Resolves with whether it is new. */
+export async function storeConnector(client: ConnectClient, connector: ConnectorFile): Promise<boolean> {
+  const isNew = (await storedConfig(client, connector.name)) === null;
+  if (isNew) await client.call("POST", "/connectors", connector);
+  else await client.call("PUT", `${pathOf(connector.name)}/config`, connector.config);
+  return isNew;
+}

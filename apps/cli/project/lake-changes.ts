@@ -1,0 +1,73 @@
+// Finds the lake tables of a project whose connectors are missing or differ. They are those of `blum lake add TOPIC`.
+import type { Admin } from "@blumfeld/client";
+import type { DesiredTable } from "@blumfeld/operations/desired/desired-state";
+import type { PlannedChange } from "@blumfeld/operations/desired/planned-change";
+import { type AssumedSchema, withAssumedSchemas } from "@blumfeld/registry/assumed";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { type AddFlags, plannedSink, samplerOf } from "../lake/add.ts";
+import { type Format, formats, type Sample, type Sampler, sampleOfSchema } from "../lake/record-format.ts";
+import { tableNameOf } from "../lake/topic-routes.ts";
+import { registryOf } from "../schema/registry-connection.ts";
+import { connectorChange } from "./connector-changes.ts";
+import { orObstacle } from "./obstacle.ts";
+import type { Planning } from "./project.ts";
+
+export async function lakeChanges(
+  planning: Planning,
+  admin: Admin,
+  schemas: readonly AssumedSchema[],
+): Promise<PlannedChange[]> {
+  const { io, project } = planning;
+  if (project.lake.size === 0) return [];
+  const existing = new Set((await admin.listTopics()).map(({ name }) => name));
+  const changes: PlannedChange[] = [];
+  for (const [topic, table] of project.lake) {
+    const name = tableNameOf(topic, table.table);
+    const planned = await orObstacle("table", name, async () => {
+      const declared = project.topics.get(topic);
+      if (declared === "absent" || (declared === undefined && !existing.has(topic)))
+        throw new CliFailure(`there will be no topic ${topic}`, "declare it under topics");
+      const flags = { ...planning.flags, ...addFlagsOf(table) };
+      const ofRecords = existing.has(topic) ? await samplerOf(io, topic, flags) : null;
+      const sample: Sampler = async (part) =>
+        (await ofRecords?.(part)) ??
+        (await sampleOfSubject(planning, schemas, `${topic}-${part}`)) ??
+        // A key without a schema cannot be read in the format of the values.
+        (part === "key" && table.key !== undefined ? { format: "string", isChange: false } : null);
+      if (table.format === undefined && (await sample("value")) === null)
+        throw new CliFailure(
+          `${topic} has no record and no schema that shows its format`,
+          "add one, as in format: json",
+        );
+      const plan = () => plannedSink(io, topic, flags, sample);
+      const { connector, worker } = await plan();
+      // The sink names the topic's source connector, which may exist only by then.
+      const make = async (): Promise<void> => (await plan()).store();
+      return (await connectorChange(worker, "table", connector)).map((change) => ({ ...change, name, make }));
+    });
+    changes.push(...planned);
+  }
+  return changes;
+}
+
+function addFlagsOf({ format, interval = "60", set, ...rest }: DesiredTable): AddFlags {
+  if (format !== undefined && !formats.includes(format))
+    throw new CliFailure(`${format} is not a valid format`, `choose from ${formats.join(", ")}`);
+  return {
+    ...rest,
+    ...(format !== undefined && { format: format as Format }),
+    interval,
+    set: Object.entries(set).map(([name, value]) => `${name}=${value ?? ""}`),
+  };
+}
+
+async function sampleOfSubject(
+  { flags, io, project }: Planning,
+  schemas: readonly AssumedSchema[],
+  subject: string,
+): Promise<Sample | null> {
+  if (project.schemas.length === 0) return null;
+  const registry = withAssumedSchemas(await registryOf(io, flags), schemas);
+  const exists = schemas.some((one) => one.subject === subject) || (await registry.versions(subject)).length > 0;
+  return exists ? sampleOfSchema(await registry.version(subject, "latest")) : null;
+}

@@ -1,0 +1,38 @@
+// Prints the changes of `blum plan` and `blum apply`.
+import type { PlannedChange } from "@blumfeld/operations/desired/planned-change";
+import { colors } from "@blumfeld/terminal/colors";
+import type { ConnectionFlags } from "@blumfeld/terminal/connection/connection";
+import { type CliIo, report } from "@blumfeld/terminal/io";
+import { plainText } from "@blumfeld/terminal/plain-text";
+
+const signs = { create: colors.green("+"), change: colors.yellow("~"), delete: colors.red("-") } as const;
+
+export const shownChanges = (changes: readonly PlannedChange[]): PlannedChange[] =>
+  changes.filter(({ isUnchanged }) => isUnchanged !== true);
+
+export const warningLine = (warning: string): string => `${colors.yellow("warning:")} ${plainText(warning)}\n`;
+
+function changeText({ action, details, kind, name, obstacle, warnings = [] }: PlannedChange): string {
+  const rest = details.length === 0 ? "" : `  ${details.join(", ")}`;
+  const lines = [`${signs[action]} ${kind} ${plainText(name + rest)}\n`, ...warnings.map(warningLine)];
+  if (obstacle !== undefined)
+    lines.push(`${colors.red("cannot be made:")} ${plainText(obstacle, { lines: true }).replaceAll("\n", "\n    ")}\n`);
+  return lines.join("    ");
+}
+
+export function printChanges(io: CliIo, flags: ConnectionFlags, all: readonly PlannedChange[], ending: string): void {
+  const changes = shownChanges(all);
+  const facts = changes.map(({ action, details, kind, name, obstacle = null, warnings = [] }) => ({
+    action,
+    kind,
+    name,
+    details,
+    obstacle,
+    warnings,
+  }));
+  report(io, flags, { changes: facts }, () =>
+    changes.length === 0
+      ? "the cluster matches the file\n"
+      : `${changes.map(changeText).join("")}${changes.length} ${changes.length === 1 ? "change" : "changes"} ${ending}\n`,
+  );
+}

@@ -1,0 +1,70 @@
+// Plans a whole project, and carries the plan out. Nothing is remembered between runs: each plan is the difference
+// between the files and the servers, so the next run finishes one that was interrupted.
+import type { Admin } from "@blumfeld/client";
+import { aclChanges, quotaChanges, userChanges } from "@blumfeld/operations/desired/access-changes";
+import type { PlannedChange } from "@blumfeld/operations/desired/planned-change";
+import { settingChanges } from "@blumfeld/operations/desired/setting-changes";
+import { teamChanges } from "@blumfeld/operations/desired/team-changes";
+import { topicChanges } from "@blumfeld/operations/desired/topic-changes";
+import { validated } from "@blumfeld/operations/desired/validation";
+import { withAdmin } from "@blumfeld/terminal/connection/connection";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { failureText } from "./obstacle.ts";
+import { printChanges, shownChanges, warningLine } from "./plan-text.ts";
+import { type Planning, servicesOf } from "./project.ts";
+
+/** Returns the validated changes, in the order in which they have to be made. */
+export async function planProject(planning: Planning, admin: Admin): Promise<PlannedChange[]> {
+  const { io, project } = planning;
+  const lists = await Promise.all([
+    topicChanges(admin, project.topics),
+    settingChanges(admin, "broker", project.brokers),
+    settingChanges(admin, "group", project.groups),
+    userChanges(admin, project.users, io.environment),
+    teamChanges(admin, project.teams),
+    aclChanges(admin, project.acls, project.absentAcls),
+    quotaChanges(admin, project.quotas),
+  ]);
+  const ofBrokers = lists.flat();
+  if (servicesOf(project).length === 0) return await validated(admin, ofBrokers);
+  const { serviceChanges } = await import("./service-changes.ts");
+  const ofServices = await serviceChanges(planning, admin, ofBrokers);
+  // A connector is deleted before its topics, which it would create again otherwise.
+  return [
+    ...ofServices.filter(({ action }) => action === "delete"),
+    ...(await validated(admin, ofBrokers)),
+    ...ofServices.filter(({ action }) => action !== "delete"),
+  ];
+}
+
+export async function applyProject(planning: Planning): Promise<void> {
+  const { flags, io } = planning;
+  await withAdmin(io, flags, async (admin) => {
+    const changes = await planProject(planning, admin);
+    const hindered = changes.filter(({ obstacle }) => obstacle !== undefined);
+    if (hindered.length > 0)
+      throw new CliFailure(
+        hindered.map(({ kind, name, obstacle }) => `${kind} ${name}: ${obstacle}`).join("\n"),
+        "nothing was changed; `blum plan` shows everything that differs",
+      );
+    if (flags.yes !== true && changes.some(({ needsYes }) => needsYes)) {
+      printChanges(io, flags, changes, "needed");
+      throw new CliFailure(
+        "a script drops something, or has warnings",
+        "nothing was changed; read the plan, and carry it out with `blum apply --yes`",
+      );
+    }
+    for (const [index, change] of changes.entries()) {
+      try {
+        await change.make(admin, (warning) => io.error(warningLine(warning)));
+      } catch (error) {
+        const done = shownChanges(changes.slice(0, index)).length;
+        throw new CliFailure(
+          `${change.kind} ${change.name}: ${failureText(error)}`,
+          `${done} of ${shownChanges(changes).length} changes were made; apply the file again after correcting this`,
+        );
+      }
+    }
+    printChanges(io, flags, changes, "made");
+  });
+}

@@ -1,0 +1,101 @@
+// A team's member deploys a project to a secured cluster, with a profile that names all services.
+import { calledServices, type ServiceName } from "@blumfeld/terminal/connection/service-address";
+import { runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
+import { SecureStart } from "@blumfeld/testing/support/service/secure-start.ts";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { recordSchema, shopFiles, writeFiles } from "./test-support/shop-files.ts";
+
+const slow = { timeout: 180_000 };
+const matches = { code: 0, out: "the cluster matches the file\n" };
+let start: SecureStart;
+
+async function blum(...args: string[]) {
+  const input = '{"id":1,"price":{"cents":5}}\n{"id":2,"price":{"cents":500}}\n';
+  const result = await runBlumWith({ environment: { HOME: start.folder }, input }, ...args);
+  process.exitCode = undefined;
+  return result;
+}
+
+function run(command: "plan" | "apply", edits: Record<string, string> = {}, ...more: string[]) {
+  writeFiles(start.folder, { ...shopFiles, ...edits });
+  return blum(command, start.folder, ...more);
+}
+
+beforeAll(async () => {
+  const services = Object.keys(calledServices) as ServiceName[];
+  start = await SecureStart.begin({ services });
+  await start.addUser("ana");
+  writeFiles(start.folder, { "teams.yaml": "teams: { shop: { members: [ana] }, bank: {} }" });
+  await start.must("admin", ["apply", "teams.yaml"]);
+  const urls = services.flatMap((name) => [`--${calledServices[name].flag}`, start.urls.get(name)!]);
+  await blum(
+    "profile",
+    "create",
+    "prod",
+    "--use",
+    "-b",
+    start.bootstrap,
+    "--properties",
+    start.configOf("ana"),
+    ...urls,
+  );
+}, 240_000);
+afterAll(() => start[Symbol.asyncDispose](), 120_000);
+
+test("the mistakes of all parts are found before the first change", slow, async () => {
+  const { code, error } = await run("apply", {
+    "blum.yaml": shopFiles["blum.yaml"].replace("max: 1", "max: many").replace("interval: 5", "format: xml"),
+    "small.ksql": shopFiles["small.ksql"].replace("SELECT id", "SELECT colour"),
+    "large.sql": shopFiles["large.sql"].replace("SELECT id", "SELECT weight"),
+  });
+  expect(code).toBe(1);
+  expect(error).toMatch(/connector shop-copy: .*many/);
+  expect(error).toMatch(/small.ksql, line 1: .*COLOUR/);
+  expect(error).toMatch(/large.sql, line 2: .*weight/);
+  expect(error).toContain("xml is not a valid format");
+  for (const kind of ["topic", "schema"]) expect((await blum(kind, "list")).out).not.toContain("shop_");
+});
+
+test("so are the names of another team", slow, async () => {
+  const { error } = await run("apply", {
+    "blum.yaml": shopFiles["blum.yaml"]
+      .replace("shop-copy", "bank-copy")
+      .replace(": schemas", ": [schemas, bank.avsc]"),
+    "bank.avsc": '"int"',
+  });
+  expect(error).toMatch(/schema bank: .*connector bank-copy: .*nothing was changed/s);
+});
+
+test("a partly applied project is finished, runs, and then matches", slow, async () => {
+  const { changes } = JSON.parse((await run("plan", {}, "--json")).out);
+  const kinds = ["topic", "topic", "schema", "schema", "schema", "connector", "ksql", "ksql", "sql", "table"];
+  expect(changes).toMatchObject(kinds.map((kind) => ({ kind, action: "create", obstacle: null })));
+  await run("apply", { "blum.yaml": "topics: { shop_large: {} }\nschemas: schemas/shop_money.avsc" });
+  expect(await run("apply")).toMatchObject({ error: "", out: expect.stringContaining("8 changes made") });
+  expect(await run("apply")).toMatchObject(matches);
+  expect(await blum("produce", "shop_orders")).toMatchObject({ code: 0 });
+  expect((await blum("consume", "shop_large", "--from", "beginning", "-c", "1")).out).toContain('{"id":2}');
+  expect(await run("plan")).toMatchObject(matches);
+});
+
+test("an incompatible schema is refused, and a drop needs --yes", slow, async () => {
+  const incompatible = { "schemas/shop_large-value.avsc": recordSchema("Large", { id: "string" }) };
+  expect((await run("apply", incompatible)).error).toMatch(/schema shop_large-value: .*nothing was changed/s);
+  const edits = {
+    "blum.yaml": "connectors: { shop-copy: absent }\nksql: small.ksql",
+    "small.ksql": "DROP STREAM IF EXISTS shop_small;",
+  };
+  expect((await run("apply", edits)).error).toContain("--yes");
+  expect((await run("apply", edits, "--yes")).out).toContain("2 changes made");
+  expect(await run("apply", edits)).toMatchObject(matches);
+});
+
+test("entries that would undo each other are refused, and so is a relay's invalid URL", slow, async () => {
+  const twice = { "blum.yaml": "connectors: { shop-a: {} }\noutbox: { shop-a: absent }" };
+  expect((await run("apply", twice)).error).toContain("two entries need the connector shop-a");
+  const { error } = await run("apply", {
+    "blum.yaml": "sql: [large.sql, other.sql]\noutbox: { shop-a: nowhere }",
+    "other.sql": shopFiles["large.sql"].replace("100", "200"),
+  });
+  expect(error).toMatch(/invalid URL.*is also defined in large.sql/s);
+});

@@ -1,0 +1,57 @@
+// Tests how a project is read and watched, and how its connectors are compared.
+import { join } from "node:path";
+import type { ConnectClient } from "@blumfeld/connect/client";
+import { expect, test } from "vitest";
+import { temporaryFolder } from "../test-support/blum-process.ts";
+import { connectorChange } from "./connector-changes.ts";
+import { stampOf } from "./file-stamps.ts";
+import { inputsOf, readProject, servicesOf } from "./project.ts";
+import { writeFiles } from "./test-support/shop-files.ts";
+
+function projectOf(text: string, folder = temporaryFolder()) {
+  writeFiles(folder, { "blum.yaml": text });
+  return readProject(folder);
+}
+
+test("paths are relative to the project's file", () => {
+  const folder = temporaryFolder();
+  const project = projectOf("{ schemas: s, connectors: { a: c, b: absent, c: {} }, ksql: [k], sql: [q, q] }", folder);
+  expect(inputsOf(project)).toEqual(["blum.yaml", "s", "c", "k", "q"].map((name) => join(folder, name)));
+  expect(servicesOf(project)).toEqual(["registry", "connect", "sql", "ksql"]);
+  expect(servicesOf(projectOf("lake: { a: ~ }"))).toEqual(["connect", "catalog"]);
+  expect(servicesOf(projectOf("outbox: { a: absent }"))).toEqual(["connect"]);
+});
+
+test.each([
+  ["sql: [1]", "sql[0] should be a path"],
+  ["outbox: { a: {} }", "outbox.a should be the URL"],
+  ["lake: { a: absent }", "lake.a should be names with values"],
+  ["lake: { a: { append: 1 } }", "true or false"],
+  ["lake: { a: { append: true, key: id } }", "exclude each other"],
+  ["workers: { a: node a.js }", "workers.a should be a list"],
+  ["workers: { a: [] }", "workers.a should be a list"],
+])("%s is refused", (text, problem) => {
+  expect(() => projectOf(text)).toThrow(problem);
+});
+
+test("only a watched file changes the stamp", async () => {
+  const folder = temporaryFolder();
+  const after = (files: Record<string, string>) => {
+    writeFiles(folder, files);
+    return stampOf([folder, join(folder, "missing")], /\.ts$/, [join(folder, "data")]);
+  };
+  const first = await after({ "src/a.ts": "1" });
+  expect(await after({ "a.log": "", "node_modules/a.ts": "", ".git/a.ts": "", "data/a.ts": "" })).toBe(first);
+  expect(await after({ "src/a.ts": "22" })).not.toBe(first);
+});
+
+test("a changed connector shows the names of its settings, and no values", async () => {
+  const stored = { "connector.class": "A", password: "old", topic: "a" };
+  const call = async (method: string) => (method === "GET" ? { ...stored, name: "a" } : { configs: [] });
+  const plan = (config: Record<string, string>) =>
+    connectorChange({ call } as unknown as ConnectClient, "connector", { name: "a", config });
+  expect(await plan(stored)).toEqual([]);
+  expect(await plan({ "connector.class": "A", password: "new" })).toMatchObject([
+    { action: "change", details: ["password", "without topic"] },
+  ]);
+});
