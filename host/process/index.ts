@@ -22,3 +22,4 @@ export type { ThreadProgram } from "./thread-program.ts";
 export * from "./time-limit.ts";
 export * from "./timer-wheel.ts";
 export * from "./user-program.ts";
+export { watchRestart } from "./watch-restart.ts";

@@ -1,6 +1,7 @@
 // Chooses the group protocol once the coordinator's versions are known: the consumer protocol (KIP-848) if the cluster supports it and no option needs the
 // classic one, otherwise the classic protocol. Also falls back to the classic one if the group has classic members that cannot be upgraded.
 import { ApiKey } from "@blumfeld/core/protocol";
+import { watchRestart } from "@blumfeld/host/process";
 import { KafkaError } from "../../base/errors.ts";
 import type { ClusterClient } from "../../connection/cluster-client.ts";
 import { ClassicMembership } from "./classic-membership.ts";
@@ -26,6 +27,8 @@ export class NegotiatedMembership implements GroupMembership {
   #isClosed = false;
   readonly #watchBefore: PollWatch;
   #asking = 0;
+  /** Under `node --watch`, the next process would otherwise wait until this member's session has expired. */
+  readonly #forgetRestart = watchRestart.before(() => this.leave());
 
   constructor(cluster: ClusterClient, options: ResolvedGroupOptions, owner: MembershipOwner) {
     this.#cluster = cluster;
@@ -98,6 +101,7 @@ export class NegotiatedMembership implements GroupMembership {
 
   async leave(): Promise<void> {
     this.#isClosed = true;
+    this.#forgetRestart();
     await this.#membership?.leave();
   }
 
