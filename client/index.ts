@@ -207,12 +207,20 @@ export {
   shareConsumerOptionsFromProperties,
 } from "./properties.ts";
 export {
-  deadLetterOrigin,
   type Replayed,
   type ReplayOptions,
   replayDeadLetters,
 } from "./reading/dead-letter-replay.ts";
+export {
+  type DeadLetter,
+  type DeadLetterOptions,
+  deadLetterOrigin,
+  describeDeadLetter,
+  listDeadLetters,
+} from "./reading/dead-letters.ts";
 export { type Spread, type SpreadOptions, spread } from "./reading/hot-keys.ts";
+export type { ReplayAudience } from "./reading/replay-targets.ts";
+export { type LetterPlace, SentLetters } from "./reading/sent-letters.ts";
 export { type FailureOrigin, failureOrigin, originalTimestampHeader } from "./retry/failure-headers.ts";
 export { type FailureRetention, retainFailedRecords } from "./retry/failure-retention.ts";
 export type { RetryOptions, ShareRetryOptions } from "./retry/options.ts";

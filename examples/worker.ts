@@ -52,7 +52,7 @@ await workUntil(4, () => paid.length === 4 && tries.has("closed"));
 console.log(`paid: ${[...paid].sort().join(", ")}; busy was tried ${tries.get("busy")} times`);
 
 closedAccounts.clear();
-const { sent } = await replayDeadLetters({ bootstrapServers, deadLetter });
+const { sent } = await replayDeadLetters({ bootstrapServers, deadLetter, audience: "group" });
 console.log(`${sent} dead letter replayed`);
 await workUntil(5);
 console.log(`paid at last: ${paid.at(-1)}`);

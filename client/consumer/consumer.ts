@@ -20,9 +20,8 @@ import { type TopicInput, type TopicPartitionInput, topicNameOf } from "../base/
 import { type Callback, callBack, type WaitOptions } from "../base/waiting.ts";
 import { ClusterClient } from "../connection/cluster-client.ts";
 import type { TopicInfo } from "../connection/metadata.ts";
-import { checkedNumber, clientOptionsOf } from "../connection/options.ts";
+import { checkedNumber } from "../connection/options.ts";
 import { TransactionError } from "../producer/transaction-error.ts";
-import { FailedMessages } from "../retry/failed-messages.ts";
 import type { WorkerOffsets } from "../retry/worker-offsets.ts";
 import { ClientMetrics } from "../telemetry/client-metrics.ts";
 import { type TelemetryPush, telemetryOf } from "../telemetry/telemetry-push.ts";
@@ -50,9 +49,10 @@ import {
 import { Reading, type ReadOptions } from "./reading.ts";
 import { Runner } from "./run.ts";
 import { newWorkerOffsets } from "./run-copies.ts";
-import { checkRunOptions, type RunMessages, type RunOptions, type TransactionalRunOptions } from "./run-options.ts";
-import { RunRetries } from "./run-retries.ts";
+import { checkRunOptions, type RunOptions, type TransactionalRunOptions } from "./run-options.ts";
+import { type RetriedRun, RunRetries } from "./run-retries.ts";
 import { TransactionalRun } from "./run-transactions.ts";
+import { commitMetadataOf, retriesContext, withRedelivery } from "./run-worker.ts";
 import { checkOffset, checkStartAt } from "./start-at.ts";
 
 /** A partition to read, and where to start. */
@@ -446,10 +446,12 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
   run(options: RunOptions): Promise<void>;
   /** Each call of the handler is a transaction that also commits the offsets, so that its results exist exactly once. */
   run(options: TransactionalRunOptions): Promise<void>;
-  async run(options: RunOptions | TransactionalRunOptions): Promise<void> {
+  async run(given: RunOptions | TransactionalRunOptions): Promise<void> {
     this.#checkOpen();
     this.#reading.checkFree("run");
-    checkRunOptions(options);
+    checkRunOptions(given);
+    this.#set.commitMetadata = commitMetadataOf(given);
+    const options = withRedelivery(given, this.#group);
     if (options.transaction !== undefined) await this.#runInTransactions(options);
     else await this.#run(options, async () => {});
     // A handler's own call of `close` has not waited, so the program learns here that the consumer is closed.
@@ -527,23 +529,13 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
     return this.#copies;
   }
 
-  #retries(options: RunMessages): RunRetries {
+  #retries(options: RetriedRun): RunRetries {
     const group = this.#needGroup("run with retry");
-    const { clock, deadlines } = this.#cluster.context;
-    const clientOptions = clientOptionsOf(this.#given);
-    const { groupId } = group.committer.metadata;
     const copies = this.#copiesOf(group);
-    group.starts.useCopies(copies);
-    const topics = (): readonly string[] | null =>
-      group.isSubscribed ? group.topicNames : [...new Set(this.assignment().map(({ topic }) => topic))];
-    return new RunRetries(options, {
-      failed: (retry) => new FailedMessages(clientOptions, retry, groupId, () => clock.wallMs()),
-      copies,
-      after: (delayMs, callback) => deadlines.after(delayMs, callback),
-      topics,
-      addTopics: (names) => group.addTopics(names),
-      isClosing: () => this.#closing !== null,
-    });
+    // A transactional run has connected the copies in its own way.
+    if (options.decideInTransaction === undefined) group.starts.useCopies(copies);
+    const context = retriesContext(this.#given, this.#cluster, this.#set, group);
+    return new RunRetries(options, { ...context, copies, isClosing: () => this.#closing !== null });
   }
 
   /** Iterates over messages, for `for await`. */

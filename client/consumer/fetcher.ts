@@ -51,6 +51,8 @@ const chunksMin = 2;
 const epochLeadMax = 15;
 
 export class Fetcher {
+  /** Topics to which `autoOffsetReset` does not apply, because all their records are meant for this group. */
+  readonly topicsFromBeginning = new Set<string>();
   readonly partitions = new Map<string, AssignedPartition>();
   readonly #cluster: ClusterClient;
   readonly #options: ResolvedConsumerOptions;
@@ -452,6 +454,7 @@ export class Fetcher {
 
   /** Where reading starts according to `autoOffsetReset`. Null for "none": the program has to decide. */
   resetTarget(topic: string): ResetTarget | null {
+    if (this.topicsFromBeginning.has(topic)) return "earliest";
     const autoOffsetReset = this.#options.autoOffsetResetByTopic.get(topic) ?? this.#options.autoOffsetReset;
     if (autoOffsetReset === "none") return null;
     if (typeof autoOffsetReset === "string") return autoOffsetReset;

@@ -41,6 +41,8 @@ export const takeMessage: Take<Message> = (partition, options) => partition.take
 export const takeBatch: Take<MessageBatch> = (partition, options) => partition.takeBatch(options);
 
 export class PartitionSet {
+  /** The metadata of the offsets that the consumer chooses itself. It outlasts a run, because `close` commits last. */
+  commitMetadata: string | null = null;
   readonly fetcher: Fetcher;
   readonly #cluster: ClusterClient;
   readonly #options: ResolvedConsumerOptions;
@@ -205,8 +207,11 @@ export class PartitionSet {
       const { epochs, growthMark, partition, topic } = assigned;
       const offset = offsetOf(assigned);
       if (offset < 0) return [];
-      const committed = { topic, partition, offset, leaderEpoch: epochs.before(offset) };
-      return [growthMark === null ? committed : { ...committed, metadata: growthMark }];
+      const leaderEpoch = epochs.before(offset);
+      const metadata = growthMark ?? this.commitMetadata;
+      return metadata === null
+        ? { topic, partition, offset, leaderEpoch }
+        : { topic, partition, offset, leaderEpoch, metadata };
     });
   }
 

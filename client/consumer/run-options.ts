@@ -1,5 +1,6 @@
 // The options of `consumer.run`.
 import { clientError } from "../base/errors.ts";
+import type { TopicInput } from "../base/records.ts";
 import { checkHandlers, type FailureDecision, type RunContext } from "../handlers/handler-run.ts";
 import type { Producer } from "../producer/producer.ts";
 import type { Transaction } from "../producer/transaction.ts";
@@ -11,6 +12,8 @@ interface CommonRunOptions {
   readonly signal?: AbortSignal;
   /** The number of handlers that may run at a time. Default 1. */
   readonly concurrency?: number;
+  /** The topics that the handler writes. The console draws them as the outputs of this worker. */
+  readonly outputs?: readonly TopicInput[];
   /** With a producer here, the options are `TransactionalRunOptions`. */
   readonly transaction?: undefined;
 }
@@ -55,7 +58,7 @@ export interface TransactionContext extends RunContext {
   readonly transaction: Pick<Transaction, "send" | "sendOffsets">;
 }
 
-type InTransaction<Options extends RunOptions> = Pick<Options, "signal" | "onError"> & {
+type InTransaction<Options extends RunOptions> = Pick<Options, "signal" | "onError" | "outputs" | "retry"> & {
   /** A producer with a `transactionalId`. Each call of the handler is one transaction of it. */
   readonly transaction: Producer;
 };
@@ -76,7 +79,7 @@ export function checkRunOptions(options: RunOptions | TransactionalRunOptions): 
   const { eachBatch, eachMessage, onError, retry } = options as RunOptions;
   if ((eachMessage === undefined) === (eachBatch === undefined))
     throw clientError("CLIENT_INVALID_ARGUMENT", "run needs either the option eachMessage or eachBatch");
-  if (eachBatch !== undefined && retry !== undefined && options.transaction === undefined)
+  if (eachBatch !== undefined && retry !== undefined)
     throw clientError("CLIENT_INVALID_OPTION", "the option retry of run needs eachMessage instead of eachBatch");
   checkHandlers({ eachBatch, eachMessage, onError });
 }

@@ -19,19 +19,33 @@ export interface RetriesContext {
   topics(): readonly string[] | null;
   /** Subscribes to more topics. Returns a function that removes them again. */
   addTopics(names: readonly string[]): () => void;
+  /** Makes a topic without a committed offset start at its beginning, whatever `autoOffsetReset` says. */
+  readFromBeginning(topic: string): void;
+  isSubscribed(): boolean;
+  readonly isAutoCommitted: boolean;
   isClosing(): boolean;
+}
+
+export interface RetriedRun extends RunMessages {
+  /** Replaces `onError` in a transactional run, which writes the copies of failed messages in its transactions. */
+  readonly decideInTransaction?: (
+    error: unknown,
+    message: Message,
+    attempts: number,
+    failed: FailedMessages,
+  ) => Promise<FailureDecision>;
 }
 
 export class RunRetries {
   /** The program's options, with an `onError` that retries failed messages as `retry` says. */
-  readonly options: RunMessages;
+  readonly options: RetriedRun;
   readonly #retry: ResolvedRetry;
   readonly #host: RetriesContext;
   readonly #failed: FailedMessages;
   #renewal: TimerHandle | null = null;
   #removeTopics: (() => void) | null = null;
 
-  constructor(options: RunMessages, host: RetriesContext) {
+  constructor(options: RetriedRun, host: RetriesContext) {
     this.#host = host;
     this.#retry = resolveRetry(options.retry!);
     this.#failed = host.failed(this.#retry);
@@ -41,11 +55,13 @@ export class RunRetries {
         this.#failed.restoreTimestamp(message);
         return options.eachMessage(message, context);
       },
-      onError: (error, message, attempts) => this.#decide(options, error, message, attempts),
+      onError: (error, message, attempts) =>
+        options.decideInTransaction?.(error, message, attempts, this.#failed) ??
+        this.#decide(options, error, message, attempts),
     };
   }
 
-  /** Creates the retry and dead-letter topics and subscribes to the retry topics. */
+  /** Creates the topics for failed messages, and subscribes to those from which they return. */
   async open(): Promise<void> {
     const topics = this.#host.topics();
     if (topics === null && this.#retry.hasTopics)
@@ -57,7 +73,18 @@ export class RunRetries {
     if (this.#host.isClosing()) return;
     this.#armRenewal();
     const retryTopics = await this.#failed.open(topics ?? [], hasCopies);
-    if (retryTopics.length > 0) this.#removeTopics = this.#host.addTopics(retryTopics);
+    const added = [...retryTopics, ...(await this.#openRedelivery(topics ?? []))];
+    if (added.length > 0 && !this.#host.isClosing()) this.#removeTopics = this.#host.addTopics(added);
+  }
+
+  async #openRedelivery(sources: readonly string[]): Promise<string[]> {
+    if (this.#retry.deadLetter === null || sources.length === 0 || !this.#host.isSubscribed()) return [];
+    // A program that commits by itself would commit the original place of a redelivered message, and so move back.
+    if (!this.#host.isAutoCommitted && this.options.decideInTransaction === undefined) return [];
+    const topic = await this.#failed.openRedelivery(sources);
+    if (topic === null) return [];
+    this.#host.readFromBeginning(topic);
+    return [topic];
   }
 
   dueMs(message: Message): number {

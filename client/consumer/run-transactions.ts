@@ -1,12 +1,21 @@
 // Connects `run` with its option `transaction`: each call of the handler becomes a transaction that also commits the
 // offset after its message or batch. A message is done only when that transaction is committed.
-import { type FailureClass, failureClassOf, OneAtATime, rareBranch, sleep } from "@blumfeld/core/base";
+import {
+  type FailureClass,
+  failureClassOf,
+  OneAtATime,
+  rareBranch,
+  sleep,
+  withFailureClass,
+} from "@blumfeld/core/base";
 import { clientError, KafkaError } from "../base/errors.ts";
 import type { ProducerRecord, RecordMetadata, TopicPartitionInput } from "../base/records.ts";
 import type { ClientContext } from "../connection/context.ts";
 import type { RunContext } from "../handlers/handler-run.ts";
 import { abandon, type Transaction } from "../producer/transaction.ts";
 import { TransactionError } from "../producer/transaction-error.ts";
+import type { FailedMessages, Fate } from "../retry/failed-messages.ts";
+import { isTooLarge } from "../retry/failure-size.ts";
 import type { WorkerOffsets } from "../retry/worker-offsets.ts";
 import type { AssignedPartition } from "./assigned-partition.ts";
 import type { CommittedOffset, GroupMetadata } from "./group/group-offsets.ts";
@@ -50,16 +59,10 @@ function checkOptions(options: TransactionalRunOptions, host: TransactionalRunHo
   const refuse = (why: string): never => {
     throw clientError("CLIENT_INVALID_OPTION", `run with the option transaction ${why}`);
   };
-  const {
-    concurrency = 1,
-    orderBy = "partition",
-    retry,
-  } = options as Pick<RunOptions, "concurrency" | "orderBy" | "retry">;
+  const { concurrency = 1, orderBy = "partition" } = options as Pick<RunOptions, "concurrency" | "orderBy">;
   if (typeof options.transaction?.transaction !== "function") refuse("needs a Producer with a transactionalId in it");
   if (concurrency !== 1) refuse(`cannot have concurrency=${concurrency}: a producer has one transaction at a time`);
   if (orderBy !== "partition") refuse(`cannot have orderBy=${orderBy}: each transaction commits all earlier offsets`);
-  if (retry !== undefined)
-    refuse("cannot have the option retry; send a failed message on in the handler's transaction");
   if (!host.consumerOptions.isReadCommitted)
     refuse('needs a consumer with isolationLevel: "read_committed", or it would process aborted records');
 }
@@ -71,6 +74,8 @@ export class TransactionalRun {
   readonly #host: TransactionalRunHost;
   /** The current call. There is only one at a time, and `onError` belongs to it. */
   #call: Call | null = null;
+  /** How often each message has failed. Transactions that were repeated because of the cluster do not count. */
+  readonly #failures = new WeakMap<Message, number>();
   readonly #turns = new OneAtATime();
   /** The transaction of the last renewal, which an outage may have left unfinished. */
   #renewal: Transaction | null = null;
@@ -81,9 +86,11 @@ export class TransactionalRun {
     this.#host = host;
     const handle = (item: Item, context: RunContext): Promise<void> =>
       this.#inTurn(() => this.#handle(item, context as Delivered));
-    const onError = (error: unknown, item: Item, attempts: number) => this.#decide(error, item, attempts);
+    const onError = (error: unknown, item: Item, attempts: number, failed?: FailedMessages) =>
+      this.#decide(error, item, attempts, failed);
     const handlers = options.eachMessage === undefined ? { eachBatch: handle } : { eachMessage: handle };
-    this.options = { ...handlers, onError, signal: options.signal } as RunOptions;
+    const { retry, signal } = options;
+    this.options = { ...handlers, onError, signal, retry, decideInTransaction: onError } as RunOptions;
   }
 
   /**
@@ -217,7 +224,7 @@ export class TransactionalRun {
   }
 
   /** The program's `onError` is asked only about failures of its message, because it may answer "skip". */
-  async #decide(error: unknown, item: Item, attempts: number): Promise<unknown> {
+  async #decide(error: unknown, item: Item, attempts: number, failed?: FailedMessages): Promise<unknown> {
     const { context, state } = this.#call!;
     const isOfTransaction = error instanceof TransactionError;
     if (isOfTransaction && error.fate !== "abort") return "stop";
@@ -231,10 +238,43 @@ export class TransactionalRun {
     const onError = this.#given.onError as ((error: unknown, item: Item, attempts: number) => unknown) | undefined;
     // `onError` may use the producer, for example for a dead letter, so no renewal may run beside it.
     return this.#inTurn(async () => {
+      const fate = failed === undefined ? "exhausted" : await this.#fateOf(failed, error, item as Message, context);
+      if (fate !== "exhausted") return fate === "done" ? "skip" : fate;
       const decision = await onError?.(error, item, attempts);
       if (decision === "skip") await this.#commitSkipped(item, context);
       return decision;
     });
+  }
+
+  /** A retry or dead letter is written in the transaction that commits its message's offset, so it exists exactly once. */
+  async #fateOf(failed: FailedMessages, error: unknown, message: Message, context: Delivered): Promise<Fate> {
+    const failures = (this.#failures.get(message) ?? 0) + 1;
+    this.#failures.set(message, failures);
+    let isCommitted = false;
+    const fate = await failed.fateOf(message, error, failures, async (record) => {
+      isCommitted = await this.#commitCopy(record, message, context);
+      return isCommitted;
+    });
+    if (fate === "done" && !isCommitted) await this.#commitSkipped(message, context);
+    return fate;
+  }
+
+  /** Resolves with false if the record is too large for the program's producer. */
+  async #commitCopy(record: ProducerRecord, message: Message, context: Delivered): Promise<boolean> {
+    try {
+      await this.#prepare();
+      await this.#given.transaction.transaction(async (transaction) => {
+        await transaction.send(record);
+        await this.#sendOffset(transaction, message, context);
+      });
+      return true;
+    } catch (error) {
+      if (error instanceof TransactionError && error.fate !== "abort") throw withFailureClass(error, "configuration");
+      if (isTooLarge(error)) return false;
+      const isPassing =
+        this.#host.copies.takesBlame(error) || context.signal.aborted || classOf(error) === "unavailable";
+      throw isPassing ? withFailureClass(new Error(String(error), { cause: error }), "unavailable") : error;
+    }
   }
 
   async #commitSkipped(item: Item, context: Delivered): Promise<void> {

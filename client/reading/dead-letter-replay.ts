@@ -1,19 +1,22 @@
 // Sends dead letters back to their topics, once the cause of their failure is fixed. The dead letters may come from this client's consumers, from share groups
 // or from Kafka Connect.
-import type { ClientOptions } from "../connection/options.ts";
-import { Consumer } from "../consumer/consumer.ts";
+import { Admin } from "../admin/admin.ts";
+import { processWarnings } from "../base/process-warnings.ts";
+import type { ProducerRecord } from "../base/records.ts";
 import type { Message } from "../consumer/message.ts";
 import { SendListError } from "../producer/calls.ts";
-import { Producer } from "../producer/producer.ts";
-import { type FailureOrigin, failureOrigin, ownHeaders } from "../retry/failure-headers.ts";
+import { type FailureOrigin, ownHeaders, redeliveryHeaders } from "../retry/failure-headers.ts";
+import { CopyProducers } from "../retry/failure-size.ts";
+import { connectPrefix, type DeadLetter, type DeadLetterOptions, waitingBatches } from "./dead-letters.ts";
+import { type ReplayAudience, ReplayTargets } from "./replay-targets.ts";
+import { SentLetters } from "./sent-letters.ts";
 
 /** Which dead letters are sent back, and where to. */
-export interface ReplayOptions extends ClientOptions {
-  readonly deadLetter: string;
-  /**
-   * The group that stores the progress, so that a second replay continues after the first. Default: the name of the dead-letter topic followed by `.replay`.
-   */
-  readonly groupId?: string;
+export interface ReplayOptions extends DeadLetterOptions {
+  /** Who gets the letters. Default: "group" with `failedGroup`, otherwise "topic". */
+  readonly audience?: ReplayAudience;
+  /** Called before letters go to a topic that these groups read too, which have not failed. Default: logs a warning. */
+  readonly onOtherGroups?: (topic: string, groups: readonly string[]) => void;
   /** Returns the topic for a dead letter; null: skip it. Default: the topic where it first failed. */
   readonly to?: (letter: Message, origin: FailureOrigin) => string | null;
   /**
@@ -31,7 +34,6 @@ export interface ReplayOptions extends ClientOptions {
     readonly committed: number;
     readonly failed?: { readonly partition: number; readonly offset: number };
   }) => void;
-  readonly signal?: AbortSignal;
 }
 
 /** The result of `replayDeadLetters`. */
@@ -41,70 +43,72 @@ export interface Replayed {
   readonly skipped: number;
 }
 
-function originOf(_: Message, { topic }: FailureOrigin): string {
-  return topic;
-}
-
-/** If a sink connector cannot write a record, Kafka Connect adds headers that say why. The names of these headers begin with this text. */
-const connectPrefix = "__connect.errors.";
-
-/** Where a dead letter of this client, a share group or Kafka Connect has failed; null if its headers do not say. */
-export function deadLetterOrigin(letter: Message): FailureOrigin | null {
-  const own = failureOrigin(letter);
-  const topic = own === null ? letter.header(`${connectPrefix}topic`) : null;
-  if (topic == null) return own;
-  const number = (name: string): number => Number(letter.header(connectPrefix + name)?.toString() ?? 0) || 0;
-  return { topic: topic.toString(), partition: number("partition"), offset: number("offset"), attempts: 1, dueMs: 0 };
-}
-
 /** Replays the dead letters that are in the topic now. A dead letter counts as replayed when the brokers have acknowledged it. */
 export async function replayDeadLetters(options: ReplayOptions): Promise<Replayed> {
-  const {
-    deadLetter,
-    groupId = `${deadLetter}.replay`,
-    onProgress,
-    signal,
-    topics,
-    to = originOf,
-    ...client
-  } = options;
-  await using producer = new Producer(client);
-  await using consumer = new Consumer({ ...client, groupId, autoCommit: false, autoOffsetReset: "earliest" });
-  await consumer.assignTopics([deadLetter]);
+  const { audience, deadLetter, failedGroup, groupId, onOtherGroups, onProgress, signal, to, topics, ...client } =
+    options;
+  const logger = client.logger ?? processWarnings();
+  const warn = (topic: string, groups: readonly string[]): void =>
+    logger.warn({ topic }, `these groups also read ${topic}, and get the dead letters too: ${groups.join(", ")}`);
+  const choice = { to, topics, onOtherGroups: onOtherGroups ?? warn };
+  await using admin = new Admin(client);
+  const targets = new ReplayTargets(admin, audience ?? (failedGroup === undefined ? "topic" : "group"), logger);
+  const done = await SentLetters.read(admin, { deadLetter, failedGroup, groupId });
+  const producers = new CopyProducers(client);
   let sent = 0;
   let skipped = 0;
-  for await (const batch of consumer.batches({ until: "end", signal })) {
-    const letters = [...batch];
-    const chosen: Message[] = [];
-    const records = letters.flatMap((letter) => {
-      const origin = deadLetterOrigin(letter);
-      const topic = origin === null ? null : to(letter, origin);
-      if (topic === null || topics?.includes(topic) === false) return [];
-      chosen.push(letter);
-      const headers = ownHeaders(letter).filter(([name]) => !name.startsWith(connectPrefix));
-      return [{ topic, key: letter.key, value: letter.value, headers }];
-    });
-    skipped += letters.length - records.length;
-    const committed = sent;
-    let failed: Message | undefined;
-    try {
-      await producer.send(records);
-      sent += records.length;
-    } catch (error) {
-      if (error instanceof SendListError) {
-        sent += error.results.filter((result) => !(result instanceof Error)).length;
-        failed = chosen[error.results.findIndex((result) => result instanceof Error)];
+  try {
+    for await (const { letters, nextOffset, partition } of waitingBatches(client, done, signal)) {
+      const records = new Map<Message, ProducerRecord>();
+      for (const letter of letters) {
+        const record = await recordOf(letter, targets, choice);
+        if (record === null) skipped++;
+        else records.set(letter.message, record);
       }
-      throw error;
-    } finally {
-      onProgress?.({
-        sent,
-        committed,
-        ...(failed && { failed: { partition: failed.partition, offset: failed.offset } }),
-      });
+      const { acknowledged, refusal } = await sendAll(producers, records);
+      const failure = refusal && { failed: { partition, offset: refusal.offset } };
+      const committed = sent;
+      sent += acknowledged.length;
+      onProgress?.({ sent, committed, ...failure });
+      await done.store(partition, refusal?.offset ?? nextOffset, acknowledged);
+      onProgress?.({ sent, committed: sent, ...failure });
+      if (refusal !== null) throw refusal.error;
     }
-    await consumer.commit();
-    onProgress?.({ sent, committed: sent });
+  } finally {
+    await producers.close();
   }
   return { sent, skipped };
+}
+
+/** Null if the letter is skipped. */
+async function recordOf(
+  letter: DeadLetter,
+  targets: ReplayTargets,
+  { onOtherGroups, to, topics }: Pick<ReplayOptions, "onOtherGroups" | "to" | "topics">,
+): Promise<ProducerRecord | null> {
+  const { group, message, origin } = letter;
+  if (origin === null) return null;
+  const topic = to === undefined ? origin.topic : to(message, origin);
+  if (topic === null || topics?.includes(topic) === false) return null;
+  const { key, value } = message;
+  const redelivery = topic === origin.topic ? await targets.redeliveryOf(letter) : null;
+  if (redelivery !== null) return { topic: redelivery, key, value, headers: redeliveryHeaders(message) };
+  const others = await targets.furtherReaders(topic, group);
+  if (others.length > 0) onOtherGroups?.(topic, others);
+  return { topic, key, value, headers: ownHeaders(message).filter(([name]) => !name.startsWith(connectPrefix)) };
+}
+
+/** Returns the offsets of the letters that have arrived, and the first one that has not. */
+async function sendAll(producers: CopyProducers, records: ReadonlyMap<Message, ProducerRecord>) {
+  const letters = [...records.keys()];
+  const offsets = letters.map(({ offset }) => offset);
+  try {
+    await producers.for(letters).send([...records.values()]);
+    return { acknowledged: offsets, refusal: null };
+  } catch (error) {
+    if (!(error instanceof SendListError)) throw error;
+    const isRefused = error.results.map((result) => result instanceof Error);
+    const refusal = { error, offset: offsets[isRefused.indexOf(true)]! };
+    return { acknowledged: offsets.filter((_, at) => !isRefused[at]), refusal };
+  }
 }

@@ -3,14 +3,15 @@
 //
 // Anyone who may write to a topic may write any header. So failure headers are trusted only in this group's own retry topics, and only within the limits of
 // the options: a record's producer cannot make it wait longer, fail earlier or go to another topic (CVE-2026-41727).
-import { failureClassOf, isUnavailable, type Logger, outageDelayMs } from "@blumfeld/core/base";
+import { failureClassOf, isUnavailable, type Logger, outageDelayMs, withFailureClass } from "@blumfeld/core/base";
+import { redeliveryTopic } from "@blumfeld/core/model";
 import { Admin } from "../admin/admin.ts";
 import { KafkaError } from "../base/errors.ts";
 import { processWarnings } from "../base/process-warnings.ts";
+import type { ProducerRecord } from "../base/records.ts";
 import { thrownMessage } from "../base/thrown.ts";
 import type { ClientOptions } from "../connection/options.ts";
 import type { Message } from "../consumer/message.ts";
-import { Producer } from "../producer/producer.ts";
 import {
   type Failure,
   type FailureOrigin,
@@ -19,13 +20,22 @@ import {
   originalTimestampHeader,
 } from "./failure-headers.ts";
 import { retainFailedRecords } from "./failure-retention.ts";
+import { CopyProducers, isTooLarge, raiseSizeLimit } from "./failure-size.ts";
+import { prepareFailureTopic } from "./failure-topics.ts";
 import { delayAfter, type ResolvedRetry } from "./options.ts";
+import { readRefusal, redeliveredOrigin } from "./redelivery.ts";
 
 /**
  * What happens to a message after its handler failed. "done": the message was copied to another topic. "exhausted": no attempts are left. `retryAfterMs`: this
  * consumer calls the handler again after that delay. "stop": the configuration is at fault, so the run ends.
  */
 export type Fate = "done" | "exhausted" | "stop" | { readonly retryAfterMs: number };
+
+/** Writes a copy in the caller's own way, such as in a transaction. False: it has to be written in the usual way. */
+export type CopyWriter = (record: ProducerRecord) => Promise<boolean>;
+
+/** How often a copy is tried again while a new size limit reaches the brokers. */
+const sizeRefusalsMax = 4;
 
 interface RetryTopic {
   /** The topic whose failed messages wait in this retry topic. */
@@ -48,11 +58,14 @@ export class FailedMessages {
   /** How many of a message's calls have failed because another system was unavailable. They are not attempts. */
   readonly #waits = new WeakMap<Message, number>();
   readonly #logger: Logger;
-  #producer: Producer | null = null;
+  readonly #sizeRefusals = new WeakMap<Message, number>();
+  readonly #producers: CopyProducers;
+  #redelivery: { readonly topic: string; readonly sources: readonly string[] } | null = null;
 
   constructor(options: ClientOptions, retry: ResolvedRetry, groupId: string, wallMs: () => number) {
     this.#options = options;
     this.#logger = options.logger ?? processWarnings();
+    this.#producers = new CopyProducers(options);
     this.#retry = retry;
     this.#groupId = groupId;
     this.#wallMs = wallMs;
@@ -77,25 +90,34 @@ export class FailedMessages {
         (hasTopics ? this.#retryTopicsOf(topic) : []).map((name) => ({ name, partitions: countOf.get(topic) ?? 1 })),
       );
       if (deadLetter !== null) wanted.push({ name: deadLetter, partitions: countOf.get(topics[0]!) ?? 1 });
-      for (const topic of wanted) await retainFailedRecords(admin, { topic, ...this.#retentionOf(topic.name, topics) });
+      if (!hasOffsetCopies) await this.#warnOfLostOffsets(admin, retryTopics);
+      for (const topic of wanted) {
+        const refusal = await prepareFailureTopic(admin, { topic, ...this.#retentionOf(topic.name, topics) });
+        if (refusal !== null) throw refusal;
+      }
       for (const { error, name } of described) if (error === null) this.#knownSources.add(name);
-      const known = new Set(
-        (await admin.describeTopics(wanted.map(({ name }) => name))).flatMap(({ error, name }) =>
-          error ? [] : [name],
-        ),
-      );
-      if (!hasOffsetCopies)
-        await this.#warnOfLostOffsets(
-          admin,
-          retryTopics.filter((name) => known.has(name)),
-        );
-      const missing = wanted.filter(({ name }) => !known.has(name));
-      const created = missing.length === 0 ? [] : await admin.createTopics(missing);
-      for (const { error } of created) if (error !== null && error.code !== "TOPIC_ALREADY_EXISTS") throw error;
     } finally {
       await admin.close();
     }
     return retryTopics;
+  }
+
+  /** Creates the topic through which dead letters return to this group alone. Null if the group has to do without it. */
+  async openRedelivery(sources: readonly string[]): Promise<string | null> {
+    const topic = redeliveryTopic(this.#groupId);
+    const admin = new Admin(this.#options);
+    try {
+      const wanted = { topic: { name: topic, partitions: 1 }, sources, logger: this.#logger };
+      const reason = (await prepareFailureTopic(admin, wanted))?.message ?? (await readRefusal(admin, topic));
+      if (reason === null) this.#redelivery = { topic, sources };
+      else {
+        const text = `dead letters cannot be replayed to this group alone: let the worker create and read the topic ${topic}`;
+        this.#logger.warn({ groupId: this.#groupId, reason }, text);
+      }
+    } finally {
+      await admin.close();
+    }
+    return this.#redelivery?.topic ?? null;
   }
 
   /** Only this group writes to its retry topics. So if they have had messages, the group is not new. */
@@ -117,9 +139,9 @@ export class FailedMessages {
     }
   }
 
-  /** Gives a message from a retry topic the timestamp that it had at its first attempt. */
+  /** Gives a message from a retry or redelivery topic the timestamp that it had at its first attempt. */
   restoreTimestamp(message: Message): void {
-    if (!this.#retryTopics.has(message.topic)) return;
+    if (!this.#retryTopics.has(message.topic) && message.topic !== this.#redelivery?.topic) return;
     const value = Number(message.header(originalTimestampHeader)?.toString());
     // An own property hides the getter, so that all other messages need no field for this.
     if (Number.isSafeInteger(value)) Object.defineProperty(message, "timestamp", { value });
@@ -134,11 +156,11 @@ export class FailedMessages {
    * Decides what happens to a message after its handler failed, and copies the message to another topic if needed. `attemptsHere`: how often the handler was
    * called since the message was read from its topic. Rejects if the copy is refused.
    */
-  async fateOf(message: Message, error: unknown, attemptsHere: number): Promise<Fate> {
+  async fateOf(message: Message, error: unknown, attemptsHere: number, write?: CopyWriter): Promise<Fate> {
     const failureClass = failureClassOf(error);
     if (failureClass === "configuration") return "stop";
     if (failureClass === "unavailable") return this.#waitAfter(message, error);
-    return this.#countAttempt(message, error, attemptsHere).catch((failure: unknown) => {
+    return this.#countAttempt(message, error, attemptsHere, write).catch((failure: unknown) => {
       if (!isUnavailable(failure)) throw failure;
       return this.#waitAfter(message, failure);
     });
@@ -154,24 +176,25 @@ export class FailedMessages {
     return { retryAfterMs: outageDelayMs(waits) };
   }
 
-  async #countAttempt(message: Message, error: unknown, attemptsHere: number): Promise<Fate> {
+  async #countAttempt(message: Message, error: unknown, attemptsHere: number, write?: CopyWriter): Promise<Fate> {
     const { offset, partition, topic } = message;
     const waits = this.#waits.get(message) ?? 0;
     const retry = this.#retry;
     const before = this.#failureOf(message);
     const from = before ?? message;
     const attempts = (before?.attempts ?? 0) + attemptsHere - waits;
-    if (attempts < retry.attempts && (await retry.isRetriable(error))) {
+    const isStray = from.topic === this.#redelivery?.topic;
+    if (!isStray && attempts < retry.attempts && (await retry.isRetriable(error))) {
       const delayMs = delayAfter(retry, attempts);
       if (!retry.hasTopics) return { retryAfterMs: delayMs };
       const names = this.#retryTopicsOf(from.topic);
       const name = names[Math.min(attempts, names.length) - 1]!;
-      await this.#send(name, message, { from, attempts, error, dueMs: this.#wallMs() + delayMs });
+      await this.#send(name, message, { from, attempts, error, dueMs: this.#wallMs() + delayMs }, write);
       return "done";
     }
     // A subscription may include the dead-letter topic. A copy of a dead letter would then be read and copied for ever.
     if (retry.deadLetter === null || retry.deadLetter === message.topic) return "exhausted";
-    await this.#send(retry.deadLetter, message, { from, attempts, error, dueMs: null });
+    await this.#send(retry.deadLetter, message, { from, attempts, error, dueMs: null }, write);
     // The error may quote the record, so it is only in the dead letter's headers.
     const text = `a message has failed, and was written to the dead-letter topic ${retry.deadLetter}`;
     this.#logger.warn({ topic, partition, offset, attempts }, text);
@@ -179,11 +202,15 @@ export class FailedMessages {
   }
 
   async close(): Promise<void> {
-    await this.#producer?.close();
+    await this.#producers.close();
   }
 
-  /** The failure headers of a message in this group's retry topics; null for other messages. */
+  /** The failure headers of a message in this group's retry or redelivery topics; null for other messages. */
   #failureOf(message: Message): FailureOrigin | null {
+    if (message.topic === this.#redelivery?.topic) {
+      const origin = redeliveredOrigin(message, this.#redelivery.sources);
+      return origin && { ...origin, attempts: 0, dueMs: 0 };
+    }
     const where = this.#retryTopics.get(message.topic);
     const reported = where === undefined ? null : failureOrigin(message);
     if (where === undefined || reported === null) return null;
@@ -215,24 +242,39 @@ export class FailedMessages {
     }
   }
 
+  async #mayFitSoon(message: Message, topic: string, source: string): Promise<boolean> {
+    const refusals = this.#sizeRefusals.get(message) ?? 0;
+    this.#sizeRefusals.set(message, refusals + 1);
+    if (refusals > 0) return refusals < sizeRefusalsMax;
+    const admin = new Admin(this.#options);
+    try {
+      return await raiseSizeLimit(admin, topic, source);
+    } finally {
+      await admin.close();
+    }
+  }
+
   #retryTopicsOf(topic: string): string[] {
     return this.#retry.delays.map((_, at) => `${topic}.${this.#groupId}.retry-${at + 1}`);
   }
 
-  async #send(topic: string, message: Message, failure: Omit<Failure, "groupId">): Promise<void> {
+  async #send(topic: string, message: Message, failure: Omit<Failure, "groupId">, write?: CopyWriter): Promise<void> {
     const source = failure.from.topic;
     if (!this.#knownSources.has(source)) {
       const pair = `${topic} ${source}`;
       if (!this.#retained.has(pair)) this.#retained.set(pair, this.#retain(topic, source));
       await this.#retained.get(pair);
     }
-    this.#producer ??= new Producer(this.#options);
-    const headers = failureHeaders(message, { ...failure, groupId: this.#groupId });
-    const { key, value } = message;
+    const isRedeliverable = this.#redelivery !== null;
+    const headers = failureHeaders(message, { ...failure, groupId: this.#groupId, isRedeliverable });
+    const record = { topic, key: message.key, value: message.value, headers };
+    if (await write?.(record)) return;
     try {
-      await this.#producer.send({ topic, key, value, headers });
+      await this.#producers.for([message]).send(record);
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error;
+      if (isTooLarge(error) && (await this.#mayFitSoon(message, topic, source)))
+        throw withFailureClass(new Error(`${topic} does not accept a record of this size yet`), "unavailable");
       const where = `${message.topic}-${message.partition} offset ${message.offset}`;
       throw new KafkaError({
         ...error,

@@ -22,7 +22,10 @@ const names = {
   stack: `${prefix}exception.stacktrace`,
   /** When the record may be handled again, in milliseconds since 1970. Only records in retry topics have this header. */
   dueMs: `${prefix}retry.due`,
+  /** "true" if the consumer that failed reads its group's redelivery topic. */
+  redelivery: `${prefix}redelivery`,
 } as const;
+export const failureHeaderNames = names;
 
 /** Longer error messages and stack traces are shortened, so that the record does not exceed the topic's size limit. */
 const errorTextCharactersMax = 4096;
@@ -61,6 +64,13 @@ export function ownHeaders(message: Message): (readonly [string, Bytes])[] {
   return message.headers.filter(({ key }) => !key.startsWith(prefix)).map(({ key, value }) => [key, value] as const);
 }
 
+/** The headers of a dead letter that returns to its group: its own, and those that say where it comes from. */
+export function redeliveryHeaders(letter: Message): (readonly [string, Bytes])[] {
+  const kept: string[] = [names.topic, names.partition, names.offset, names.group, originalTimestampHeader];
+  const headers = letter.headers.filter(({ key }) => !key.startsWith(prefix) || kept.includes(key));
+  return headers.map(({ key, value }) => [key, value] as const);
+}
+
 export interface Failure {
   /** Where the message was when it first failed. */
   readonly from: Pick<FailureOrigin, "topic" | "partition" | "offset">;
@@ -68,6 +78,7 @@ export interface Failure {
   readonly attempts: number;
   readonly error: unknown;
   readonly dueMs: number | null;
+  readonly isRedeliverable?: boolean;
 }
 
 export function failureHeaders(message: Message, failure: Failure): (readonly [string, Bytes])[] {
@@ -86,6 +97,7 @@ export function failureHeaders(message: Message, failure: Failure): (readonly [s
   ];
   if (isError && typeof error.stack === "string") headers.push([names.stack, cut(error.stack)]);
   if (dueMs !== null) headers.push([names.dueMs, String(dueMs)]);
+  if (failure.isRedeliverable) headers.push([names.redelivery, "true"]);
   return headers;
 }
 

@@ -45,3 +45,4 @@ export { varlongBytes, writeVarint, writeVarlong } from "./record-writer.ts";
 export { replacedTimesNotice, TimestampLimits, topicAheadMsMax } from "./timestamp-limits.ts";
 export * from "./topic-name.ts";
 export * from "./topic-partition.ts";
+export { redeliveryTopic, type WorkerTopics, workerCommitMetadata, workerTopicsOf } from "./worker-commit.ts";

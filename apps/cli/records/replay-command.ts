@@ -1,29 +1,94 @@
-// `blum topic replay`: sends dead letters back to the topics where they failed. Those that were sent back before are left out.
+// `blum topic dead-letters` lists the dead letters that were not sent back yet, and `blum topic replay` sends them.
 
+import type { DeadLetter } from "@blumfeld/client";
 import { type ConnectionFlags, clientOptionsOf, withConnection } from "@blumfeld/terminal/connection/connection";
+import { parseWhole } from "@blumfeld/terminal/connection/flags";
 import { type CliIo, report } from "@blumfeld/terminal/io";
+import { plainText } from "@blumfeld/terminal/plain-text";
+import { textTable } from "@blumfeld/terminal/text-table";
 import type { Command } from "commander";
+
+interface ListFlags extends ConnectionFlags {
+  readonly group?: string;
+  readonly limit: string;
+}
 
 interface ReplayFlags extends ConnectionFlags {
   readonly to?: string;
+  readonly group?: string;
+  readonly allGroups?: boolean;
 }
 
+const cellCharactersMax = 80;
+
 export function addReplayCommand(topic: Command, io: CliIo): void {
-  withConnection(
-    topic
-      .command("replay")
-      .description("Send dead letters back to the topics where they failed.")
-      .argument("<topic>", "the topic with the dead letters"),
-  )
+  const command = (name: string, description: string): Command =>
+    withConnection(topic.command(name).description(description).argument("<topic>", "the topic with the dead letters"));
+  command("dead-letters", "List the dead letters that have not been replayed.")
+    .option("--group <group>", "only those of this group")
+    .option("--limit <count>", "list at most so many", "100")
+    .action((name: string, flags: ListFlags) => list(io, name, flags));
+  command("replay", "Send dead letters again: to the group that failed if possible, else to their topic.")
+    .option("--group <group>", "only those of this group; fails if it cannot get them alone")
+    .option("--all-groups", "send them to the topics where they failed, and so to every group there")
     .option("--to <topic,…>", "only to these topics; a dead letter can name any topic")
     .action((name: string, flags: ReplayFlags) => replay(io, name, flags));
 }
 
+function rowOf({ error, group, message, origin, redeliveryTopic }: DeadLetter) {
+  const { offset, partition, timestamp } = message;
+  return { partition, offset, timestamp, key: message.keyText(), group, origin, error, redeliveryTopic };
+}
+
+async function list(io: CliIo, deadLetter: string, flags: ListFlags): Promise<void> {
+  const { listDeadLetters } = await import("@blumfeld/client");
+  const limit = parseWhole("--limit", flags.limit, 1);
+  const client = await clientOptionsOf(io, flags);
+  const letters: ReturnType<typeof rowOf>[] = [];
+  let hasMore = false;
+  for await (const letter of listDeadLetters({ ...client, deadLetter, failedGroup: flags.group })) {
+    hasMore = letters.length === limit;
+    if (hasMore) break;
+    letters.push(rowOf(letter));
+  }
+  const brief = (text: string | null): string =>
+    text !== null && text.length > cellCharactersMax ? `${text.slice(0, cellCharactersMax)}…` : (text ?? "-");
+  report(io, flags, { topic: deadLetter, letters, hasMore }, () => {
+    if (letters.length === 0) return `no dead letters are waiting in ${deadLetter}\n`;
+    const table = textTable(
+      [
+        { title: "LETTER", cell: ({ offset, partition }) => `${partition}@${offset}` },
+        { title: "GROUP", cell: ({ group }) => brief(group) },
+        {
+          title: "FROM",
+          cell: ({ origin }) => (origin ? `${origin.topic}-${origin.partition}@${origin.offset}` : "-"),
+        },
+        { title: "KEY", cell: ({ key }) => brief(key) },
+        { title: "REPLAY TO", cell: ({ redeliveryTopic }) => (redeliveryTopic === null ? "all groups" : "its group") },
+        { title: "ERROR", cell: ({ error }) => brief(error) },
+      ],
+      letters,
+    );
+    return hasMore ? `${table}more are waiting; raise --limit to see them\n` : table;
+  });
+}
+
 async function replay(io: CliIo, deadLetter: string, flags: ReplayFlags): Promise<void> {
   const { replayDeadLetters } = await import("@blumfeld/client");
-  const topics = flags.to?.split(",");
-  const { sent, skipped } = await replayDeadLetters({ ...(await clientOptionsOf(io, flags)), deadLetter, topics });
-  report(io, flags, { topic: deadLetter, sent, skipped }, () => {
+  const otherGroups = new Set<string>();
+  const alone = flags.group === undefined ? "auto" : "group";
+  const { sent, skipped } = await replayDeadLetters({
+    ...(await clientOptionsOf(io, flags)),
+    deadLetter,
+    topics: flags.to?.split(","),
+    failedGroup: flags.group,
+    audience: flags.allGroups === true ? "topic" : alone,
+    onOtherGroups(topic, groups) {
+      for (const group of groups) otherGroups.add(group);
+      io.error(`warning: these groups also read ${topic}, and get the records too: ${plainText(groups.join(", "))}\n`);
+    },
+  });
+  report(io, flags, { topic: deadLetter, sent, skipped, otherGroups: [...otherGroups] }, () => {
     const rest = skipped === 0 ? "" : `, ${skipped} skipped: they do not name their topic, or it is not allowed`;
     return `${sent} dead letters were sent back${rest}\n`;
   });

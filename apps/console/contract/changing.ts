@@ -31,10 +31,14 @@ export type Change =
       /** False: the partitions that lines name are ignored, and the keys choose. Default: true. */
       readonly keepsPartitions?: boolean;
     }
-  /** Sends the records of a dead-letter topic back to the topics in which their processing failed. */
+  /** Sends the records of a dead-letter topic back to the groups that failed or, if those cannot get them alone, to their topics. */
   | {
       readonly kind: "deadLetters.send";
       readonly topic: string;
+      /** Only the letters of this group. */
+      readonly group?: string;
+      /** True: the letters go to the topics in which they failed, and so to all groups that read these. */
+      readonly toAllGroups?: boolean;
       /** The dead letters to send back. Default: all that were not sent back yet. */
       readonly records?: readonly (Omit<Place, "topic"> & { readonly offset: number })[];
     }

@@ -7,7 +7,7 @@ import type { Place } from "../groups/offsets.ts";
 
 /** Only a record's headers prove that it is a dead letter, but reading all topics at each check would cost too much. */
 const likelyName = /dead|dlq|dlt|fail|error/i;
-const retryName = /\.retry-\d+$/;
+const retryName = /(\.retry-\d+|-blumfeld-redelivery)$/;
 const partitionsReadMax = 200;
 const recentMs = 86_400_000;
 
@@ -28,7 +28,7 @@ export async function checkDeadLetters(admin: Admin, places: readonly Place[], n
     warning(
       "dead letters",
       `the topic ${topic} has got dead letters in the last 24 hours`,
-      "read their header __dlq.errors.message, remove the cause, and replay them",
+      `\`blum topic dead-letters ${topic}\` lists those that wait; remove the cause, and replay them`,
     ),
   );
 }

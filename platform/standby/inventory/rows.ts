@@ -179,11 +179,11 @@ export const inventory: readonly InventoryRow[] = [
   },
   {
     data: "the state and offsets of Streams applications, ksqlDB's queries and workers with retries",
-    where: "changelog and repartition topics, `APPLICATION-blumfeld-offsets-changelog`",
+    where: "changelog and repartition topics, `APPLICATION-blumfeld-offsets-changelog`, `GROUP-blumfeld-redelivery`",
     format: own,
     fate: "copied",
     how: asTopics,
-    topics: ["*-changelog", "*-repartition"],
+    topics: ["*-changelog", "*-repartition", "*-blumfeld-redelivery"],
   },
   {
     data: "SQL jobs: their statements, checkpoints and notices",

@@ -1,16 +1,19 @@
-// The plan that sends dead letters back to the topics in which their processing failed.
+// The plan that sends dead letters back to the groups, or the topics, in which their processing failed.
 import { createHash } from "node:crypto";
 import {
   type Admin,
-  deadLetterOrigin,
-  type Message,
+  type DeadLetter,
+  describeDeadLetter,
+  type LetterPlace,
+  type ReplayAudience,
   type ReplayOptions,
   replayDeadLetters,
-  SendListError,
+  SentLetters,
   type TopicDescription,
 } from "@blumfeld/client";
+import { redeliveryTopic } from "@blumfeld/core/model";
 import { offsetsAt } from "@blumfeld/operations/groups/offsets";
-import type { ApplyLine, PreviewedRecord } from "../../contract/index.ts";
+import type { ApplyLine, Change, PreviewedRecord } from "../../contract/index.ts";
 import { blum } from "../base/shell.ts";
 import { maskedError, type TopicRules } from "../decoding/topic-rules.ts";
 import { type OffsetRange, offsetCount, rawRecordOf, readRanges } from "../records/batch-reader.ts";
@@ -18,9 +21,12 @@ import type { Asked } from "../requests/router.ts";
 import { countText, info, type Planner, refusal, sheet, warning } from "./planned.ts";
 import { previewedMax, previewOf, previewSignal } from "./record-preview.ts";
 import { auditingRefusals } from "./record-writer.ts";
-import { type LetterPlace, SentLetters } from "./sent-letters.ts";
 
+type Sending = Extract<Change, { kind: "deadLetters.send" }>;
 type Chosen = readonly LetterPlace[];
+
+/** A plan reads so many letters to tell who gets them. */
+const surveyedMax = 10_000;
 
 const placeOf = ({ offset, partition }: LetterPlace): string => `${partition} @ ${offset}`;
 
@@ -58,117 +64,154 @@ function requireSameMasks(rules: TopicRules, deadLetter: string, to: string): vo
     throw maskedError(`${deadLetter} has masked fields, which ${to} would show`);
 }
 
-async function firstLetters(
+function audienceOf({ group, toAllGroups }: Sending): ReplayAudience {
+  if (toAllGroups === true) return "topic";
+  return group === undefined ? "auto" : "group";
+}
+
+function redeliveryOf(letter: DeadLetter, { group, toAllGroups }: Sending): string | null {
+  if (toAllGroups === true) return null;
+  return group === undefined ? letter.redeliveryTopic : redeliveryTopic(group);
+}
+
+interface Survey {
+  readonly preview: PreviewedRecord[];
+  /** The groups that get their letters alone. */
+  readonly groups: Set<string>;
+  /** The topics that get letters, each with the groups that have failed there. */
+  readonly topics: Map<string, Set<string | null>>;
+}
+
+async function surveyLetters(
   asked: Asked,
+  change: Sending,
   ranges: readonly OffsetRange[],
-  isWanted: (letter: Message) => boolean,
-): Promise<PreviewedRecord[]> {
+  isWanted: (letter: DeadLetter) => boolean | Promise<boolean>,
+): Promise<Survey> {
   const { decoder, view } = asked;
   const signal = previewSignal(asked.signal);
-  const preview: PreviewedRecord[] = [];
+  const survey: Survey = { preview: [], groups: new Set(), topics: new Map() };
+  const { groups, preview, topics } = survey;
+  let count = 0;
   try {
-    for await (const { messages } of readRanges(view, ranges, { isCommittedOnly: false, signal }))
-      for (const letter of messages.filter(isWanted)) {
-        const to = deadLetterOrigin(letter)?.topic ?? null;
-        if (to !== null) requireSameMasks(decoder.rules, letter.topic, to);
-        preview.push(await previewOf(decoder, rawRecordOf(letter, letter), { from: placeOf(letter), to }));
-        if (preview.length === previewedMax) return preview;
+    for await (const { messages } of readRanges(view, ranges, { isCommittedOnly: true, signal }))
+      for (const message of messages) {
+        const letter = describeDeadLetter(message);
+        if (!(await isWanted(letter))) continue;
+        if (count++ === surveyedMax) return survey;
+        const redelivery = redeliveryOf(letter, change);
+        const to = redelivery ?? letter.origin?.topic ?? null;
+        if (redelivery !== null) groups.add(letter.group!);
+        else if (to !== null) topics.set(to, (topics.get(to) ?? new Set<string | null>()).add(letter.group));
+        if (preview.length === previewedMax) continue;
+        if (to !== null) requireSameMasks(decoder.rules, message.topic, to);
+        preview.push(await previewOf(decoder, rawRecordOf(message, message), { from: placeOf(message), to }));
       }
   } catch (error) {
     if (!signal.aborted) throw error;
   }
-  return preview;
+  return survey;
+}
+
+/** Says who gets the letters. */
+async function audienceEffects({ view }: Asked, { groups, topics }: Survey) {
+  const effects = [...groups].map((group) => info(`The letters of group ${group} go to this group alone.`));
+  if (topics.size > 0) await view.look();
+  for (const [topic, failed] of topics) {
+    const others = [...view.groups.states.values()]
+      .filter(({ offsets }) => offsets.some((place) => place.topic === topic))
+      .map(({ listed }) => listed.groupId)
+      .filter((group) => failed.size > 1 || !failed.has(group));
+    const text = `Letters go back to ${topic}, without the headers that describe the failure.`;
+    effects.push(
+      others.length === 0 ? info(text) : warning(`${text} These groups get them too: ${others.sort().join(", ")}.`),
+    );
+  }
+  return effects;
 }
 
 export const planDeadLetters: Planner<"deadLetters.send"> = (asked, change) =>
   auditingRefusals(`Send dead letters of ${change.topic} again`, planAllowed(asked, change));
 
-const planAllowed: Planner<"deadLetters.send"> = async (asked, { records, topic }) => {
+const planAllowed: Planner<"deadLetters.send"> = async (asked, change) => {
+  const { group, records, toAllGroups, topic } = change;
   const { admin } = asked.view.parts;
   const [described] = await admin.describeTopics([topic], { timeoutMs: 10_000 });
   if (described!.error !== null) throw described!.error;
   const groupId = groupOf(topic, records);
-  const earlier = await SentLetters.read(admin, groupId, topic);
+  const earlier = await SentLetters.read(admin, { deadLetter: topic, groupId, failedGroup: group });
   const missing = records?.filter((place) => !earlier.has(place));
   const wanted = missing === undefined ? null : new Set(missing.map(placeOf));
-  const isWanted = (letter: Message): boolean => wanted?.has(placeOf(letter)) ?? !earlier.has(letter);
+  const isWanted = (letter: DeadLetter) =>
+    wanted?.has(placeOf(letter.message)) !== false && earlier.isWaiting(letter.message, letter.group);
   const ranges = await waitingRanges(admin, described!, missing, earlier);
   const count = wanted?.size ?? Math.max(0, offsetCount(ranges) - earlier.aheadCount);
+  const survey = await surveyLetters(asked, change, ranges, isWanted);
+  const flags = [...(group === undefined ? [] : ["--group", group]), ...(toAllGroups === true ? ["--all-groups"] : [])];
   return {
     sheet: sheet(`Send dead letters of ${topic} again`, {
       effects: [
         info(
-          `${wanted === null ? `All that were not sent back yet, up to ${countText(count, "record")},` : countText(wanted.size, "record")} go to the topics where they failed, without the headers that describe the failure.`,
+          `${wanted === null ? `All that were not sent back yet, up to ${countText(count, "record")},` : countText(wanted.size, "record")} will be sent.`,
         ),
+        ...(await audienceEffects(asked, survey)),
         warning("Fix the cause first, or they come back."),
       ],
-      preview: await firstLetters(asked, ranges, isWanted),
-      commands: [blum("topic", "replay", topic)],
+      preview: survey.preview,
+      commands: [blum("topic", "replay", topic, ...flags)],
     }),
     facts: described!.id,
     growing: { count, warning: "Dead letters are still arriving. Those that arrive until you confirm are sent too." },
-    apply: (applying) => sendMissing(applying, topic, groupId, wanted),
+    apply: (applying) => sendMissing(applying, change, groupId, wanted),
   };
 };
 
 /** Sends the letters that the group has not stored as sent. `wanted`: the places of the chosen ones; null: all. */
 async function* sendMissing(
   { decoder, signal, view }: Asked,
-  topic: string,
+  change: Sending,
   groupId: string,
   wanted: ReadonlySet<string> | null,
 ): AsyncGenerator<ApplyLine> {
   const { admin, options } = view.parts;
-  const done = await SentLetters.read(admin, groupId, topic);
+  const { group, topic } = change;
   let progress: Parameters<NonNullable<ReplayOptions["onProgress"]>>[0] = { sent: 0, committed: 0 };
-  let omitted = 0;
-  // The replay sends one batch of one partition at a time. These are its letters, in the order of the results.
-  let handed: LetterPlace[] = [];
-  let tried: LetterPlace[] = [];
+  const others = new Set<string>();
   try {
     const { sent, skipped } = await replayDeadLetters({
       ...options,
       groupId,
       deadLetter: topic,
+      failedGroup: group,
+      audience: audienceOf(change),
       signal,
       to(letter, origin) {
-        if (done.has(letter) || wanted?.has(placeOf(letter)) === false) {
-          omitted++;
-          return null;
-        }
-        requireSameMasks(decoder.rules, topic, origin.topic);
-        handed.push({ partition: letter.partition, offset: letter.offset });
+        if (wanted?.has(placeOf(letter)) === false) return null;
+        requireSameMasks(decoder.rules, topic, redeliveryOf(describeDeadLetter(letter), change) ?? origin.topic);
         return origin.topic;
+      },
+      onOtherGroups(_, groups) {
+        for (const other of groups) others.add(other);
       },
       onProgress(now) {
         progress = now;
-        tried = handed;
-        handed = [];
       },
     });
-    if (wanted === null) await done.store();
-    else await admin.deleteGroups([groupId]);
-    const left = wanted === null ? skipped - omitted : wanted.size - sent;
+    if (wanted !== null) await admin.deleteGroups([groupId]);
+    const left = wanted === null ? skipped : wanted.size - sent;
     const rest = left > 0 ? `; ${left} do not say where they come from` : "";
-    yield { kind: "end", outcome: left > 0 ? "partly" : "done", text: `Sent ${countText(sent, "record")}${rest}.` };
+    const also = others.size === 0 ? "" : ` These groups get them too: ${[...others].join(", ")}.`;
+    const text = `Sent ${countText(sent, "record")}${rest}.${also}`;
+    yield { kind: "end", outcome: left > 0 ? "partly" : "done", text };
   } catch (error) {
     const { committed, failed, sent } = progress;
-    if (sent > committed) done.add(tried[0]!, acknowledgedOf(tried, error));
-    // The failures are reported only after this, because the generator ends at a `yield` if the page has gone.
-    const unstored = await done.store().then(() => null, refusal);
     yield { kind: "failure", about: topic, error: refusal(error) };
-    if (unstored !== null) yield { kind: "failure", about: groupId, error: unstored };
     const first = failed === undefined ? "" : ` The first that failed is ${placeOf(failed)}.`;
     const text = `The brokers have acknowledged ${countText(sent, "record")}.${first}`;
     const next =
-      unstored === null
+      sent === committed
         ? "sends only those that are missing"
         : "may send some a second time: the progress was not stored";
     yield { kind: "end", outcome: "partly", text: sent === 0 ? text : `${text} The next attempt ${next}.` };
   }
-}
-
-/** The letters of an uncommitted batch that have arrived. If `error` does not list them, only the commit has failed. */
-function acknowledgedOf(tried: readonly LetterPlace[], error: unknown): readonly LetterPlace[] {
-  return error instanceof SendListError ? tried.filter((_, at) => !(error.results[at] instanceof Error)) : tried;
 }

@@ -1,4 +1,5 @@
-// Consumer groups, share groups and Streams applications as users of topics.
+// Consumer groups, workers, share groups and Streams applications as users of topics.
+import { redeliveryTopic } from "@blumfeld/core/model";
 import { groupTypeOf } from "../watch/group-list.ts";
 import type { GroupState } from "../watch/group-watch.ts";
 import type { KnownProducer } from "./producers.ts";
@@ -47,10 +48,11 @@ export function groupUsers(
     );
     if (group !== null) for (const topic of own.keys()) addTo(written, group, topic);
   }
+  const existing = new Set(topics);
   return states.map(({ listed: { groupId: name, state, type }, offsets }) => {
     const isApplication = applications.has(name);
     const others = (all: readonly string[]): string[] => unique(all).filter((topic) => keepers.get(topic) !== name);
-    return userOf({
+    const user = userOf({
       id: `group ${name}`,
       kind: isApplication ? "streams" : "group",
       role: isApplication ? "Streams app" : groupTypeOf(type) === "share" ? "share group" : "consumer group",
@@ -62,5 +64,29 @@ export function groupUsers(
       groups: [name],
       idle: state === "Empty" ? "no members" : null,
     });
+    return asWorker(user, offsets, existing) ?? user;
   });
+}
+
+/** A consumer in `run` is one step, whose retry and redelivery topics are its own state. Null for any other group. */
+function asWorker(group: User, offsets: GroupState["offsets"], existing: ReadonlySet<string>): User | null {
+  const told = offsets.flatMap(({ worker }) => worker ?? []);
+  const redelivery = redeliveryTopic(group.name);
+  if (told.length === 0 && !existing.has(redelivery)) return null;
+  const own = existing.has(redelivery) ? [redelivery] : [];
+  for (const source of group.reads) {
+    const prefix = `${source}.${group.name}.retry-`;
+    for (let number = 1; existing.has(prefix + number); number++) own.push(prefix + number);
+  }
+  const letters = told.flatMap(({ deadLetter }) => deadLetter ?? []);
+  const writes = unique([...group.writes, ...told.flatMap(({ outputs }) => outputs), ...letters]);
+  return {
+    ...group,
+    kind: "group",
+    role: "worker",
+    reads: group.reads.filter((topic) => !own.includes(topic)),
+    writes: writes.filter((topic) => existing.has(topic) && !own.includes(topic)),
+    keeps: [...group.keeps, ...own],
+    deadLetters: letters.find((topic) => existing.has(topic)) ?? null,
+  };
 }

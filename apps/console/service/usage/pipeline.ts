@@ -31,7 +31,7 @@ export async function pipelinePage(view: ClusterView, neighbours: Neighbours): P
   const users = [...producersIn(view, model, names), ...model.users];
   const letters = new Set(users.map(({ deadLetters }) => deadLetters));
   const topic = (name: string): PipelineNode =>
-    nodes.get(`topic ${name}`) ?? topicNode(view.topicRow(table!.get(name)!, model), letters.has(name));
+    nodes.get(`topic ${name}`) ?? topicNode(view.topicRow(table!.get(name)!, model), letters.has(name), model);
   const link = (from: PipelineNode, to: PipelineNode, isDeadLetters = false): void => {
     nodes.set(from.id, from).set(to.id, to);
     const rates = [from.rate, to.rate].filter((rate) => rate !== null);
@@ -78,7 +78,7 @@ const systemNode = (system: OuterSystem, end: "from" | "into", { about }: User):
   about: system.about ?? about,
 });
 
-function topicNode(row: TopicRow, isForLetters: boolean): PipelineNode {
+function topicNode(row: TopicRow, isForLetters: boolean, model: UsageModel): PipelineNode {
   const { name, rate } = row;
   const about = { kind: "topic", name } as const;
   return {
@@ -89,18 +89,20 @@ function topicNode(row: TopicRow, isForLetters: boolean): PipelineNode {
     name,
     about,
     rate,
-    fault: faultIn(row, isForLetters),
+    fault: faultIn(row, isForLetters, model.transactionalTopics.has(name)),
   };
 }
 
-function faultIn({ name, notes, offsets }: TopicRow, isForLetters: boolean): Fault | null {
+function faultIn({ name, notes, offsets }: TopicRow, isForLetters: boolean, hasMarkers: boolean): Fault | null {
   const fault = (level: Fault["level"], label: string): Fault => ({ level, label, text: `topic ${name} has ${label}` });
   for (const note of notes) {
     if (note.kind === "offline") return fault("problem", `${countText(note.count, "partition")} offline`);
     if (note.kind === "replicasAway") return fault("warning", `${countText(note.count, "replica")} unavailable`);
   }
   const hasLetters = (offsets ?? 0) > 0 && (isForLetters || notes.some(({ kind }) => kind === "deadLetters"));
-  return hasLetters ? fault("warning", countText(offsets!, "dead letter")) : null;
+  if (!hasLetters) return null;
+  // The markers of transactions take offsets too.
+  return fault("warning", hasMarkers ? "dead letters" : countText(offsets!, "dead letter"));
 }
 
 /**

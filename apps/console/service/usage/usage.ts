@@ -83,8 +83,9 @@ export class Usage {
 
   /** Asks the services again if their answers are old, and waits up to `waitMs` for them. */
   async read(waitMs = waitMsMax, needsProducers = false): Promise<UsageModel> {
-    // What a Streams application writes is known only from its producers.
-    const asksProducers = needsProducers || this.model.users.some(({ kind }) => kind === "streams");
+    // What a Streams application or a transactional worker writes is known only from its producers.
+    const asksProducers =
+      needsProducers || this.model.users.some(({ kind, role }) => kind === "streams" || role === "worker");
     await Promise.all([
       ...this.sources.map(({ ageMsMax, told }) => told.part(ageMsMax, told.error === null ? waitMs : 0)),
       // Otherwise they only tell which topics have transactions, and nobody waits for that.

@@ -285,7 +285,8 @@ export class ClusterView {
     const userCount = users.length > 0 || (isKnown && model.gaps.length === 0) ? users.length : null;
     const behind = users.filter(({ user, uses }) => uses[0] === "reads" && model.isBehind(user)).length;
     if (behind > 0) notes.push({ kind: "groupsBehind", count: behind });
-    if ((held ?? 0) > 0 && deadLetterName.test(name)) notes.push({ kind: "deadLetters", count: held! });
+    const isForLetters = deadLetterName.test(name) || users.some(({ user }) => user.deadLetters === name);
+    if ((held ?? 0) > 0 && isForLetters) notes.push({ kind: "deadLetters", count: held! });
     const isOld = lastWrittenMs !== null && this.parts.clock.wallMs() - lastWrittenMs > unusedMs;
     if (!isInternal && userCount === 0 && isOld) notes.push({ kind: "unused" });
     const rate = this.topics.written.rate(name);

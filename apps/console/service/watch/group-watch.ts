@@ -2,7 +2,7 @@
 // topic.
 
 import type { Admin, ListedGroup } from "@blumfeld/client";
-import { isCheckpointCommit } from "@blumfeld/core/model";
+import { isCheckpointCommit, type WorkerTopics, workerTopicsOf } from "@blumfeld/core/model";
 import type { PartitionFacts } from "@blumfeld/operations/diagnosis/cause";
 import { WaitingTimes } from "@blumfeld/operations/diagnosis/waiting-times";
 import type { Cause, GroupRow, Place } from "../../contract/index.ts";
@@ -17,6 +17,8 @@ import type { TopicWatch } from "./topic-watch.ts";
 /** The next offset that a group reads in a partition; -1: none is committed. */
 export interface CommittedPlace extends Place {
   readonly offset: number;
+  /** What a worker has told about itself in this commit. */
+  readonly worker?: WorkerTopics;
 }
 
 interface GroupFigures {
@@ -211,7 +213,11 @@ export class GroupWatch {
           groupId,
           offsets
             .filter((commit) => !isCheckpointCommit(commit))
-            .map(({ offset, partition, topic }) => this.#placeOf(topic, partition, offset)),
+            .map(({ metadata, offset, partition, topic }) => {
+              const place = this.#placeOf(topic, partition, offset);
+              const worker = workerTopicsOf(metadata);
+              return worker === null ? place : { ...place, worker };
+            }),
         );
   }
 

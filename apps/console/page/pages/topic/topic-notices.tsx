@@ -1,4 +1,5 @@
 // What somebody who looks at a topic's records has to know first: readers that wait for an open transaction, and dead letters that can be sent again.
+import { useState } from "preact/hooks";
 import type { PartitionRow, TopicPage } from "../../../contract/index.ts";
 import { formatAddress } from "../../lib/address.ts";
 import { serviceNow } from "../../lib/api.ts";
@@ -55,16 +56,39 @@ function Held({ name, row }: { name: string; row: PartitionRow }) {
   );
 }
 
+function SendLetters({ name, onClose }: { name: string; onClose: () => void }) {
+  const [group, setGroup] = useState("");
+  const [toAllGroups, setToAllGroups] = useState(false);
+  return (
+    <ChangeSheet
+      title={`Send the dead letters of ${name} again`}
+      change={{ kind: "deadLetters.send", topic: name, toAllGroups, ...(group !== "" && { group }) }}
+      verb="Send again"
+      onClose={onClose}
+    >
+      <label class="label">
+        <span>Only those of the group</span>
+        <input
+          class="field"
+          value={group}
+          placeholder="any group"
+          onInput={(event) => setGroup(event.currentTarget.value)}
+        />
+      </label>
+      <label class="check">
+        <input
+          type="checkbox"
+          checked={toAllGroups}
+          onChange={(event) => setToAllGroups(event.currentTarget.checked)}
+        />
+        Send them to their original topics, and so to every group there
+      </label>
+    </ChangeSheet>
+  );
+}
+
 function Letters({ name, letters }: { name: string; letters: number }) {
-  const send = (): void =>
-    openDialog((close) => (
-      <ChangeSheet
-        title={`Send the dead letters of ${name} again`}
-        change={{ kind: "deadLetters.send", topic: name }}
-        verb="Send again"
-        onClose={close}
-      />
-    ));
+  const send = (): void => openDialog((close) => <SendLetters name={name} onClose={close} />);
   return (
     <Notice
       level="info"

@@ -1,0 +1,60 @@
+// Connects a consumer with what makes its run a worker: retries, redelivered dead letters, and named outputs.
+import { workerCommitMetadata } from "@blumfeld/core/model";
+import { clientError } from "../base/errors.ts";
+import { topicNameOf } from "../base/records.ts";
+import type { ClusterClient } from "../connection/cluster-client.ts";
+import { clientOptionsOf } from "../connection/options.ts";
+import { FailedMessages } from "../retry/failed-messages.ts";
+import { withOriginalPlaces } from "../retry/redelivery.ts";
+import type { GroupSession } from "./group/group-session.ts";
+import type { Message } from "./message.ts";
+import type { ConsumerOptions } from "./options.ts";
+import type { PartitionSet } from "./partition-set.ts";
+import type { RunMessages } from "./run-options.ts";
+import type { RetriesContext } from "./run-retries.ts";
+
+/** The default of the brokers' offset.metadata.max.bytes. */
+const metadataBytesMax = 4096;
+
+interface WorkerOptions extends Pick<RunMessages, "outputs" | "retry"> {
+  readonly eachMessage?: ((message: Message, context: never) => unknown) | undefined;
+  readonly transaction?: unknown;
+}
+
+/** What the run's commits tell the console; null if it has nothing to tell. */
+export function commitMetadataOf({ outputs, retry, transaction }: WorkerOptions): string | null {
+  if (outputs === undefined && retry === undefined && transaction === undefined) return null;
+  if (outputs !== undefined && !Array.isArray(outputs))
+    throw clientError("CLIENT_INVALID_OPTION", "the option outputs of run must be an array of topics");
+  const names = outputs?.map(topicNameOf) ?? [];
+  const metadata = workerCommitMetadata({ outputs: names, deadLetter: retry?.deadLetter ?? null });
+  if (metadata.length <= metadataBytesMax) return metadata;
+  const problem = `the option outputs of run needs ${metadata.length} bytes in each commit`;
+  throw clientError("CLIENT_INVALID_OPTION", `${problem}, and ${metadataBytesMax} are allowed; name fewer topics`);
+}
+
+/** Call this before anything else wraps the program's handler: only the program may see a message's original place. */
+export function withRedelivery<Options extends WorkerOptions>(options: Options, group: GroupSession | null): Options {
+  const { eachMessage, retry } = options;
+  if (eachMessage === undefined || retry?.deadLetter === undefined || group?.topicNames == null) return options;
+  const { groupId } = group.committer.metadata;
+  return { ...options, eachMessage: withOriginalPlaces(eachMessage, groupId, group.topicNames) };
+}
+
+export function retriesContext(
+  given: ConsumerOptions,
+  { context: { clock, deadlines } }: ClusterClient,
+  partitions: PartitionSet,
+  group: GroupSession,
+): Omit<RetriesContext, "copies" | "isClosing"> {
+  const { groupId } = group.committer.metadata;
+  return {
+    failed: (retry) => new FailedMessages(clientOptionsOf(given), retry, groupId, () => clock.wallMs()),
+    after: (delayMs, callback) => deadlines.after(delayMs, callback),
+    topics: () => (group.isSubscribed ? group.topicNames : [...new Set(partitions.all.map(({ topic }) => topic))]),
+    addTopics: (names) => group.addTopics(names),
+    readFromBeginning: (topic) => void partitions.fetcher.topicsFromBeginning.add(topic),
+    isSubscribed: () => group.isSubscribed,
+    isAutoCommitted: given.autoCommit !== false,
+  };
+}

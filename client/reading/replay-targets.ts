@@ -1,0 +1,88 @@
+// Chooses the topic through which a dead letter returns, and finds the other groups that get it there.
+import type { Logger } from "@blumfeld/core/base";
+import { redeliveryTopic } from "@blumfeld/core/model";
+import type { Admin } from "../admin/admin.ts";
+import { clientError, KafkaError } from "../base/errors.ts";
+import type { DeadLetter } from "./dead-letters.ts";
+
+/**
+ * Who gets a replayed letter. "topic": every group that reads the topic where it failed. "group": only the group that
+ * failed; the replay rejects if that is impossible. "auto": "group" if the letter says that it is possible, else "topic".
+ */
+export type ReplayAudience = "topic" | "group" | "auto";
+
+export class ReplayTargets {
+  readonly #admin: Admin;
+  readonly #audience: ReplayAudience;
+  readonly #logger: Logger;
+  readonly #existing = new Set<string>();
+  /** By topic, the groups that read it and have not been named yet. */
+  #readers: Map<string, Set<string>> | null = null;
+
+  constructor(admin: Admin, audience: ReplayAudience, logger: Logger) {
+    if (!["topic", "group", "auto"].includes(audience))
+      throw clientError("CLIENT_INVALID_OPTION", `audience=${audience} is not topic, group or auto`);
+    this.#admin = admin;
+    this.#logger = logger;
+    this.#audience = audience;
+  }
+
+  /** The topic that only the letter's group reads; null if the letter goes to all groups. */
+  async redeliveryOf(letter: DeadLetter): Promise<string | null> {
+    if (this.#audience === "topic" || (this.#audience === "auto" && letter.redeliveryTopic === null)) return null;
+    const { group, message } = letter;
+    const place = `the dead letter at ${message.topic}-${message.partition} offset ${message.offset}`;
+    if (group === null) throw clientError("CLIENT_INVALID_ARGUMENT", `${place} does not name its group`);
+    const topic = redeliveryTopic(group);
+    if (this.#existing.has(topic)) return topic;
+    const obstacle = await this.#obstacleOf(group, topic);
+    if (obstacle !== null) {
+      const problem = `${place} cannot go to group ${group} alone, because ${obstacle}`;
+      const advice = "start a worker of this group with retry.deadLetter, or replay to all groups";
+      throw clientError("CLIENT_INVALID_ARGUMENT", `${problem}; ${advice}`);
+    }
+    this.#existing.add(topic);
+    return topic;
+  }
+
+  /** Why nobody would read the topic. A group without members reads it when its workers start again. */
+  async #obstacleOf(group: string, topic: string): Promise<string | null> {
+    const { error } = (await this.#admin.describeTopics([topic]))[0]!;
+    if (error?.code === "UNKNOWN_TOPIC_OR_PARTITION") return `the topic ${topic} is missing`;
+    if (error !== null) throw error;
+    const { members, state } = (await this.#admin.describeGroups([group]))[0]!;
+    const isRead = members.some(({ assignment }) => assignment.some((place) => place.topic === topic));
+    return state === "Stable" && !isRead ? `none of its members reads ${topic}` : null;
+  }
+
+  /** The groups besides `failed` that read the topic and that this user may describe. Each is returned once. */
+  async furtherReaders(topic: string, failed: string | null): Promise<string[]> {
+    this.#readers ??= await readersByTopic(this.#admin).catch((error: unknown) => {
+      if (!(error instanceof KafkaError)) throw error;
+      this.#logger.warn({ error: error.message }, "other groups may get the dead letters too, but cannot be listed");
+      return new Map<string, Set<string>>();
+    });
+    const readers = this.#readers.get(topic) ?? new Set<string>();
+    const others = [...readers].filter((group) => group !== failed).sort();
+    for (const group of others) readers.delete(group);
+    return others;
+  }
+}
+
+async function readersByTopic(admin: Admin): Promise<Map<string, Set<string>>> {
+  const readers = new Map<string, Set<string>>();
+  const add = (group: string, places: readonly { readonly topic: string }[]): void => {
+    for (const { topic } of places) readers.set(topic, (readers.get(topic) ?? new Set<string>()).add(group));
+  };
+  const groups: string[] = [];
+  for (const { groupId, type } of await admin.listGroups()) {
+    if (type.toLowerCase() === "share") add(groupId, await admin.describeShareGroupOffsets(groupId));
+    else groups.push(groupId);
+  }
+  if (groups.length === 0) return readers;
+  for (const { groupId, offsets } of await admin.listOffsetsOfGroups(groups)) add(groupId, offsets);
+  // A new group has members before it has offsets.
+  for (const { groupId, members } of await admin.describeGroups(groups))
+    for (const { assignment } of members) add(groupId, assignment);
+  return readers;
+}

@@ -1,0 +1,209 @@
+// Dead letters are listed, and return once, to the group that has failed.
+import { randomBytes } from "node:crypto";
+import {
+  Admin,
+  Consumer,
+  type ConsumerOptions,
+  listDeadLetters,
+  type Message,
+  Producer,
+  type RunMessages,
+  replayDeadLetters,
+} from "@blumfeld/client";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { lineLogger } from "../../support/line-logger.ts";
+import { type Subject, startMsMax, startSubject } from "./subject.ts";
+
+const slow = { timeout: 60_000 };
+const patiently = { timeout: 30_000, interval: 20 };
+const client = { bootstrapServers: "", logger: lineLogger() };
+let broker: Subject;
+let admin: Admin;
+let producer: Producer;
+
+beforeAll(async () => {
+  broker = await startSubject({
+    "offsets.topic.num.partitions": 1,
+    "transaction.state.log.num.partitions": 1,
+    "transaction.state.log.min.isr": 1,
+    "group.consumer.assignment.interval.ms": 0,
+  });
+  client.bootstrapServers = broker.bootstrap;
+  admin = new Admin(client);
+  producer = new Producer({ ...client, requestBytesMax: 5e6 });
+}, startMsMax);
+afterAll(async () => {
+  await Promise.all([admin.close(), producer.close()]);
+  await broker.close();
+});
+
+function member(groupId: string, topic: string, options: Partial<ConsumerOptions> = {}): Consumer {
+  const consumer = new Consumer({
+    ...client,
+    groupId,
+    autoOffsetReset: "earliest",
+    isolationLevel: "read_committed",
+    ...options,
+  });
+  onTestFinished(() => consumer.close());
+  consumer.subscribe([topic]);
+  return consumer;
+}
+
+/** Runs until the handler has had `count` calls, and returns their messages. */
+async function handle(consumer: Consumer, count: number, options: RunMessages): Promise<Message[]> {
+  const messages: Message[] = [];
+  const stop = new AbortController();
+  await consumer.run({
+    ...options,
+    signal: stop.signal,
+    eachMessage(message, context) {
+      if (messages.push(message) === count) stop.abort();
+      return options.eachMessage(message, context);
+    },
+  });
+  await consumer.close();
+  return messages;
+}
+
+const working = (deadLetter: string) => ({ retry: { attempts: 1, deadLetter }, eachMessage() {} });
+const failing = (deadLetter: string) => ({
+  ...working(deadLetter),
+  eachMessage: () => Promise.reject(new Error("broken")),
+});
+
+async function waiting(deadLetter: string): Promise<string[]> {
+  const lines: string[] = [];
+  for await (const { error, group, origin } of listDeadLetters({ ...client, deadLetter }))
+    lines.push(`${group} ${origin?.topic}@${origin?.offset} ${origin?.attempts} ${error}`);
+  return lines;
+}
+
+async function values(topic: string): Promise<unknown[]> {
+  await using consumer = new Consumer({ ...client, isolationLevel: "read_committed" });
+  await consumer.assignTopics([topic], "beginning");
+  const all = [];
+  for await (const message of consumer.messages({ until: "end" })) all.push(message.valueText());
+  return all;
+}
+
+test(
+  "groups that share a dead-letter topic get their own letters, once and at their original place",
+  slow,
+  async () => {
+    const deadLetter = "orders.dead";
+    const { timestamp } = await producer.send({ topic: "orders", key: "k", value: "a", headers: { trace: "7" } });
+    for (const group of ["mail", "ship"]) await handle(member(group, "orders"), 1, failing(deadLetter));
+    expect(await waiting(deadLetter)).toEqual(["mail orders@0 1 broken", "ship orders@0 1 broken"]);
+    expect(await replayDeadLetters({ ...client, deadLetter, failedGroup: "ship" })).toEqual({ sent: 1, skipped: 0 });
+    await handle(member("ship", "orders"), 1, failing(deadLetter));
+    expect(await waiting(deadLetter)).toEqual(["mail orders@0 1 broken", "ship orders@0 1 broken"]);
+    expect(await replayDeadLetters({ ...client, deadLetter, audience: "auto" })).toMatchObject({ sent: 2 });
+    expect(await replayDeadLetters({ ...client, deadLetter, failedGroup: "mail" })).toMatchObject({ sent: 0 });
+    await admin.deleteGroups(["mail"]);
+    for (const group of ["mail", "ship"]) {
+      const again = (await handle(member(group, "orders", { autoOffsetReset: "latest" }), 1, working(deadLetter)))[0]!;
+      expect([again.topic, again.offset, again.timestamp]).toEqual(["orders", 0, timestamp]);
+      expect([again.keyText(), again.valueText(), String(again.header("trace"))]).toEqual(["k", "a", "7"]);
+    }
+    expect(await values("orders")).toEqual(["a"]);
+  },
+);
+
+test("a letter that cannot go to its group alone is refused, or the other groups are named", slow, async () => {
+  const options = { ...client, deadLetter: "shared.dead" };
+  await producer.send({ topic: "shared", value: "a" });
+  await handle(member("manual", "shared", { autoCommit: false }), 1, failing("shared.dead"));
+  for (const group of ["manual", "other"])
+    await admin.alterGroupOffsets(group, [{ topic: "shared", partition: 0, offset: 1 }]);
+  await expect(replayDeadLetters({ ...options, audience: "group" })).rejects.toThrow(
+    "manual-blumfeld-redelivery is missing",
+  );
+  await admin.createTopic({ name: "manual-blumfeld-redelivery" });
+  void member("manual", "shared").run({ eachMessage() {} });
+  await expect.poll(() => admin.describeGroups(["manual"]), patiently).toMatchObject([{ state: "Stable" }]);
+  await expect(replayDeadLetters({ ...options, audience: "group" })).rejects.toThrow("none of its members reads");
+  const onOtherGroups = vi.fn();
+  await replayDeadLetters({ ...options, audience: "auto", onOtherGroups });
+  expect([onOtherGroups.mock.calls, await values("shared")]).toEqual([[["shared", ["other"]]], ["a", "a"]]);
+});
+
+test("a redelivered record of a topic that the worker does not read never reaches its handler", slow, async () => {
+  await admin.createTopic({ name: "own" });
+  const letterOf = (value: string) => ({
+    topic: "strict-blumfeld-redelivery",
+    value,
+    headers: { "__dlq.errors.topic": value },
+  });
+  await producer.send(["foreign", "own"].map(letterOf));
+  const [first] = await handle(member("strict", "own"), 1, { eachMessage() {}, retry: { deadLetter: "own.dead" } });
+  expect([first!.valueText(), await values("own.dead")]).toEqual(["own", ["foreign"]]);
+});
+
+test.each([false, true])(
+  "a transactional run writes each result and letter once; retry topics: %s",
+  slow,
+  async (topics) => {
+    const topic = `pay-${topics}`;
+    const deadLetter = `${topic}.dead`;
+    await admin.createTopic({ name: `${topic}.out` });
+    await producer.send(["good", "bad"].map((value) => ({ topic, value })));
+    await using transaction = new Producer({ ...client, transactionalId: topic });
+    const consumer = member(topic, topic);
+    let failures = 0;
+    const running = consumer.run({
+      transaction,
+      retry: { delays: [0], deadLetter, topics },
+      async eachMessage(message, context) {
+        await context.transaction.send({ topic: `${topic}.out`, value: message.value });
+        if (message.valueText() === "bad" && ++failures <= 2) throw new Error("broken");
+      },
+    });
+    await expect.poll(() => waiting(deadLetter), patiently).toEqual([`${topic} ${topic}@1 2 broken`]);
+    await expect
+      .poll(() => consumer.committed([{ topic, partition: 0 }]), patiently)
+      .toMatchObject([{ offset: 2, metadata: `blumfeld-worker:${deadLetter}:` }]);
+    await replayDeadLetters({ ...client, deadLetter, audience: "group" });
+    await expect.poll(() => values(`${topic}.out`), patiently).toEqual(["good", "bad"]);
+    await consumer.close();
+    await running;
+  },
+);
+
+test.each(["new", "existing", "transactional"])(
+  "a large record becomes a dead letter and returns: %s",
+  slow,
+  async (topic) => {
+    const deadLetter = `${topic}.dead`;
+    const value = randomBytes(1_100_000);
+    await admin.createTopic({ name: topic, configs: { "max.message.bytes": "1100100" } });
+    if (topic === "existing") await admin.createTopic({ name: deadLetter });
+    await producer.send({ topic, value });
+    await using transaction = new Producer({ ...client, transactionalId: topic });
+    const consumer = member(topic, topic);
+    const options = failing(deadLetter);
+    const running = topic === "transactional" ? consumer.run({ ...options, transaction }) : consumer.run(options);
+    await expect.poll(() => waiting(deadLetter), patiently).toEqual([`${topic} ${topic}@0 1 broken`]);
+    await consumer.close();
+    await running;
+    await replayDeadLetters({ ...client, deadLetter, audience: "group" });
+    const [again] = await handle(member(topic, topic), 1, working(deadLetter));
+    expect([again!.value!.equals(value), String(again!.header("__dlq.errors.group"))]).toEqual([true, topic]);
+  },
+);
+
+test("the neighbours of a refused letter are not sent twice", slow, async () => {
+  const options = { ...client, deadLetter: "mixed.dead" };
+  await admin.createTopics([{ name: "wide" }, { name: "narrow", configs: { "max.message.bytes": "10" } }]);
+  await producer.send(
+    ["wide", "narrow", "wide"].map((to, at) => ({
+      topic: "mixed.dead",
+      value: `${at}`,
+      headers: { "__dlq.errors.topic": to },
+    })),
+  );
+  await expect(replayDeadLetters(options)).rejects.toThrow();
+  await expect(replayDeadLetters(options)).rejects.toThrow();
+  expect(await replayDeadLetters({ ...options, to: () => "wide" })).toEqual({ sent: 1, skipped: 0 });
+  expect(await values("wide")).toEqual(["0", "2", "1"]);
+});
