@@ -38,7 +38,7 @@ already, and the lines of \`blum consume --json\`, keep their bytes.
 
 JSON lines are records as \`blum consume --json\` and \`kcat -J\` write them: {"key":"42","value":{"amount":3}}. A value that is not a string is stored as
 the JSON that stands there; the topic and the offset say where a line comes from, and have no effect. Rows of a table become JSON objects by the
-names in its header, their cells as text.`;
+names in its header, their cells as text. With a schema, cells become the numbers, booleans and nulls that its fields need.`;
 
 /** The name of the header that contains a record's delivery time: milliseconds since 1970, as text. */
 const deliverAtHeader = "deliver-at";

@@ -154,3 +154,23 @@ test.each([
   expect(run).toMatchObject({ code: 1, error: expect.stringContaining(message) });
   expect(run.error).not.toContain("please report");
 });
+
+test("the cells of a table get the types of the topic's schema", async () => {
+  const importing = ["produce", "table", "--input", "csv", "--schema", orderFile];
+  await output("id,note,total\n9007199254740993,007,1.50\n", ...importing);
+  expect(await output("", "consume", "table", "-e")).toBe('{"id":9007199254740993,"note":"007","total":1.50}\n');
+  expect((await blum("id,note,total\n1,a,n/a\n", ...importing)).error).toContain('"n/a" is not a decimal');
+});
+
+test.each([
+  ["row.proto", 'syntax = "proto3"; message Row { int32 a = 1; bool b = 2; string c = 3; }', '""'],
+  [
+    "row.json",
+    '{"type":"object","properties":{"a":{"type":"integer"},"b":{"enum":[true]},"c":{"oneOf":[{"type":"null"}]}}}',
+    "null",
+  ],
+])("the cells of a table get the types of %s", async (name, schema, empty) => {
+  writeFileSync(join(folder, name), schema);
+  await output("a,b,c\n1200,TRUE,\n", "produce", name, "--input", "csv", "--schema", join(folder, name));
+  expect(await output("", "consume", name, "-e")).toBe(`{"a":1200,"b":true,"c":${empty}}\n`);
+});

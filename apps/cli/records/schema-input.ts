@@ -12,6 +12,7 @@ import type { RecordRead } from "@blumfeld/terminal/records/produce-all";
 import { type FoundRegistry, findRegistry, type SchemaFlags } from "./schema-flags.ts";
 
 export interface SchemaInputFlags extends SchemaFlags {
+  readonly input?: string;
   readonly schema?: string;
   readonly keySchema?: string;
   readonly messageType?: string;
@@ -43,7 +44,7 @@ export async function withSchemas(
   if (registry === null) return records;
   const found = await Promise.all([
     writerOf(registry, "key", topic, flags.keySchema),
-    writerOf(registry, "value", topic, flags.schema, flags.messageType),
+    writerOf(registry, "value", topic, flags.schema, flags.messageType, flags.input === "csv"),
   ]);
   const writers = found.filter((writer) => writer !== null);
   if (writers.length === 0) return records;
@@ -67,6 +68,7 @@ async function writerOf(
   topic: string,
   given: string | undefined,
   message?: string,
+  isTable = false,
 ): Promise<Writer | null> {
   const { client } = registry;
   let subject = `${topic}-${part}`;
@@ -83,12 +85,16 @@ async function writerOf(
   if (stored === null) return null;
   if (message !== undefined && stored.type !== "PROTOBUF")
     throw new CliFailure(`--message-type is for Protobuf, but ${subject} is ${stored.type}`, "omit it", exitCode.usage);
-  const { jsonRecordWriter } = await import("@blumfeld/registry/json-records");
+  const { jsonRecordWriter, parseSchema } = await import("@blumfeld/registry/json-records");
   const write = await jsonRecordWriter(client, stored, subject, message).catch((error: Error) => {
     throw error.name === "SchemaError" ? new CliFailure(`${subject}: ${error.message}`) : error;
   });
   const name = stored.version === undefined ? subject : `${subject} v${stored.version}`;
-  return { part, name, isChosen: given !== undefined, write };
+  const writer = { part, name, isChosen: given !== undefined, write };
+  if (!isTable) return writer;
+  const { rowTyper } = await import("@blumfeld/schemas");
+  const typed = rowTyper(await parseSchema(client, stored), stored.text, message);
+  return { ...writer, write: (row) => write(typed(row)) };
 }
 
 async function newestOrNull({ client, isGuessed }: FoundRegistry, subject: string): Promise<RegisteredSchema | null> {

@@ -1,0 +1,70 @@
+// Gives the cells of a table's row, which are all strings, the types of a schema's fields.
+import { AvroSchema } from "../avro/schema.ts";
+import type { AvroType } from "../avro/types.ts";
+import { ProtobufSchema } from "../protobuf/schema.ts";
+import type { Schema } from "../schema.ts";
+
+/** By column, the types that its field takes, with JSON Schema's names. */
+type Columns = ReadonlyMap<string, readonly string[]>;
+
+interface Shape {
+  readonly type?: string | readonly string[];
+  readonly enum?: readonly unknown[];
+  readonly oneOf?: readonly Shape[];
+  readonly anyOf?: readonly Shape[];
+  readonly properties?: Readonly<Record<string, Shape>>;
+}
+
+/** TYPE_BOOL of descriptor.proto. */
+const protobufBool = 8;
+
+/**
+ * Returns a function that converts a JSON object of strings. `text` is the schema's own. A cell that does not look like
+ * its field's type stays a string, for the encoder to refuse.
+ */
+export function rowTyper(schema: Schema, text: string, message?: string): (row: string) => string {
+  const columns = columnsOf(schema, text, message);
+  return (row) => {
+    const cells = Object.entries(JSON.parse(row) as Record<string, string>);
+    return `{${cells.map(([name, cell]) => `${JSON.stringify(name)}:${cellJson(cell, columns.get(name))}`).join(",")}}`;
+  };
+}
+
+function cellJson(cell: string, types: readonly string[] = []): string {
+  if (types.includes("string")) return JSON.stringify(cell);
+  const word = cell.trim().toLowerCase();
+  if (word === "" && types.includes("null")) return "null";
+  if (/^(true|false)$/.test(word) && types.includes("boolean")) return word;
+  const takesNumbers = types.includes("number") || types.includes("integer");
+  // The digits are kept as they are written, because a double would round a long or a decimal.
+  if (takesNumbers && /^-?\d+(\.\d+)?(e[+-]?\d+)?$/.test(word)) return word.replace(/^(-?)0+(?=\d)/, "$1");
+  // Avro would take a string for the bytes of a decimal.
+  if (types.includes("decimal")) throw new TypeError(`the cell ${JSON.stringify(cell)} is not a decimal such as 12.50`);
+  return JSON.stringify(cell);
+}
+
+function columnsOf(schema: Schema, text: string, message: string | undefined): Columns {
+  if (schema instanceof AvroSchema) {
+    const fields = schema.root.kind === "record" ? schema.root.fields : [];
+    return new Map(fields.map(({ name, type }) => [name, avroTypes(type)]));
+  }
+  if (schema instanceof ProtobufSchema) {
+    // Protobuf's JSON mapping reads numbers from strings by itself.
+    const flags = schema.messageType(message).fields.filter(({ scalar }) => scalar === protobufBool);
+    return new Map(flags.flatMap(({ jsonName, name }) => [name, jsonName]).map((column) => [column, ["boolean"]]));
+  }
+  const { properties = {} } = JSON.parse(text) as Shape;
+  return new Map(Object.entries(properties).map(([name, shape]) => [name, jsonTypes(shape)]));
+}
+
+function avroTypes(type: AvroType): readonly string[] {
+  if (type.kind === "union") return type.branches.flatMap(avroTypes);
+  if (type.logical?.name === "decimal") return ["number", "decimal"];
+  return ["int", "long", "float", "double"].includes(type.kind) ? ["number"] : [type.kind];
+}
+
+function jsonTypes(shape: Shape): readonly string[] {
+  if (shape.type !== undefined) return [shape.type].flat();
+  if (shape.enum !== undefined) return shape.enum.map((value) => (value === null ? "null" : typeof value));
+  return (shape.oneOf ?? shape.anyOf ?? []).flatMap(jsonTypes);
+}
