@@ -19,6 +19,7 @@ import {
   type ProducerOptions,
   ShareConsumer,
   type ShareConsumerOptions,
+  type Topic,
 } from "@blumfeld/client";
 import type { Logger } from "@blumfeld/core/base";
 import { systemRandom } from "@blumfeld/host/process";
@@ -176,8 +177,8 @@ export class TestCluster {
     return this.topic(created.name);
   }
 
-  /** Returns a topic by its exact name. The topic need not exist yet. */
-  topic(name: string): TestTopic {
+  /** Returns a topic by its exact name. The topic need not exist yet. The matchers decode the records of a typed topic. */
+  topic(name: string | Topic<unknown, unknown>): TestTopic {
     return new TestTopic(name, {
       producer: () => {
         this.#producer ??= this.producer({ clientId: "testkit" });

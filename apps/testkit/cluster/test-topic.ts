@@ -1,5 +1,5 @@
 // A topic of a test's cluster: its name, a method that sends records to it, and one that reads all of its records for the matchers.
-import type { Message, Producer, ProducerRecord, RecordMetadata } from "@blumfeld/client";
+import type { Message, Producer, ProducerRecord, RecordMetadata, Topic } from "@blumfeld/client";
 
 export type TestRecord = Omit<ProducerRecord, "topic">;
 
@@ -10,10 +10,13 @@ export interface TopicAccess {
 
 export class TestTopic {
   readonly name: string;
+  /** The typed topic whose serdes the matchers use, if one was given. */
+  readonly typed: Topic<unknown, unknown> | undefined;
   readonly #access: TopicAccess;
 
-  constructor(name: string, access: TopicAccess) {
-    this.name = name;
+  constructor(topic: string | Topic<unknown, unknown>, access: TopicAccess) {
+    this.name = typeof topic === "string" ? topic : topic.name;
+    this.typed = typeof topic === "string" ? undefined : topic;
     this.#access = access;
   }
 

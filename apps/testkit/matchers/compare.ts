@@ -1,4 +1,5 @@
 // Lists the differences between a record and what a test expects, as readable lines. A pure function that knows no test runner.
+import { isDeepStrictEqual } from "node:util";
 
 /** A record as consumers return it. */
 export interface SeenRecord {
@@ -9,6 +10,8 @@ export interface SeenRecord {
   readonly key: Uint8Array | null;
   readonly value: Uint8Array | null;
   readonly headers: readonly { readonly key: string; readonly value: Uint8Array | null }[];
+  /** Set for a record of a typed topic. */
+  readonly decoded?: { readonly key: unknown; readonly value: unknown };
 }
 
 /** What `expect.any(…)`, `expect.objectContaining(…)` and similar calls return in test runners. */
@@ -26,6 +29,7 @@ export type ExpectedBytes =
   | null
   | RegExp
   | number
+  | bigint
   | boolean
   | object
   | ((text: string | null) => boolean);
@@ -64,14 +68,23 @@ export function differencesOf(record: SeenRecord, expected: ExpectedRecord): str
   for (const field of ["partition", "offset", "timestamp"] as const)
     if (expected[field] !== undefined && expected[field] !== record[field])
       differences.push(`${field}: expected ${expected[field]}, found ${record[field]}`);
-  if (expected.key !== undefined) differences.push(...bytesDifferences("key", record.key, expected.key));
+  if (expected.key !== undefined) differences.push(...partDifferences("key", record, expected.key));
   for (const [name, wanted] of Object.entries(expected.headers ?? {})) {
     const header = record.headers.findLast(({ key }) => key === name);
     if (header === undefined) differences.push(`headers.${name}: expected ${shown(wanted)}, found none`);
     else differences.push(...bytesDifferences(`headers.${name}`, header.value, wanted));
   }
-  if (expected.value !== undefined) differences.push(...bytesDifferences("value", record.value, expected.value));
+  if (expected.value !== undefined) differences.push(...partDifferences("value", record, expected.value));
   return differences;
+}
+
+function partDifferences(part: "key" | "value", record: SeenRecord, expected: ExpectedBytes): string[] {
+  const found = record.decoded?.[part];
+  if (found == null || expected instanceof Uint8Array) return bytesDifferences(part, record[part], expected);
+  if (typeof found === "string") return bytesDifferences(part, Buffer.from(found), expected);
+  const needsText = expected instanceof RegExp || typeof expected === "function";
+  if (needsText) return bytesDifferences(part, Buffer.from(jsonText(found)), expected);
+  return valueDifferences(part, found, expected);
 }
 
 function bytesDifferences(path: string, found: Uint8Array | null, expected: ExpectedBytes): string[] {
@@ -95,6 +108,11 @@ function bytesDifferences(path: string, found: Uint8Array | null, expected: Expe
 /** Compares a value from a record with the expected one. Objects may have more fields than expected. Arrays must have the same length. */
 function valueDifferences(path: string, found: unknown, wanted: unknown): string[] {
   if (isAsymmetric(wanted)) return wanted.asymmetricMatch(found) ? [] : [unlike(path, wanted, found)];
+  if (found instanceof Uint8Array && wanted instanceof Uint8Array)
+    return Buffer.compare(found, wanted) === 0 ? [] : [unlike(path, wanted, found)];
+  // These decoded values have no fields to compare.
+  if (found instanceof Date || found instanceof Map || found instanceof Set)
+    return isDeepStrictEqual(found, wanted) ? [] : [unlike(path, wanted, found)];
   const expected = asWritten(wanted);
   if (typeof expected !== "object" || expected === null)
     return Object.is(found, expected) ? [] : [unlike(path, expected, found)];
@@ -153,7 +171,11 @@ export function shown(value: unknown): string {
   if (value instanceof RegExp) return `a string that matches ${value}`;
   if (typeof value === "function") return value.name === "" ? "what a function takes" : `what ${value.name} takes`;
   if (isAsymmetric(value)) return String(value);
-  return cut(JSON.stringify(value) ?? "undefined");
+  return cut(jsonText(value));
+}
+
+function jsonText(value: unknown): string {
+  return JSON.stringify(value, (_, inner: unknown) => (typeof inner === "bigint" ? `${inner}n` : inner)) ?? "undefined";
 }
 
 function cut(text: string): string {

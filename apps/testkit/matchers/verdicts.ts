@@ -76,9 +76,9 @@ function placeOf({ offset, partition }: SeenRecord): string {
   return `at partition ${partition}, offset ${offset}`;
 }
 
-function lineOf({ headers, key, offset, partition, value }: SeenRecord): string {
+function lineOf({ decoded, headers, key, offset, partition, value }: SeenRecord): string {
   const named = headers.map((header) => ` ${header.key}=${shownBytes(header.value)}`).join("");
-  return `  ${partition}:${offset}  ${shownBytes(key)}  ${shownBytes(value)}${named}`;
+  return `  ${partition}:${offset}  ${shown(decoded?.key ?? key)}  ${shown(decoded?.value ?? value)}${named}`;
 }
 
 function overview(records: readonly SeenRecord[]): string {
