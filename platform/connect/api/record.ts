@@ -38,6 +38,8 @@ export interface SourceRecord extends ConnectRecord {
    * found nothing to send in it.
    */
   readonly isOffsetOnly?: boolean;
+  /** For the error if the record is refused: what it is in the other system, and a sentence on how to get past it. */
+  readonly origin?: { readonly name: string; readonly nextStep: string };
   /**
    * Set for a record after which a restart must not go back, such as the last one of a snapshot. The worker stores its
    * source offset as soon as Kafka has it, and polls again only then.

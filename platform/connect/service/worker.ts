@@ -11,6 +11,7 @@ import { partsToRestart } from "../herder/plan.ts";
 import { connectorItem, connectorOf, isTask, taskItem, taskOf, type WorkItem } from "../herder/work.ts";
 import { sinkOffsetsByName } from "../runtime/connector-offsets-api.ts";
 import type { ConnectRuntime, PassingNotice, RuntimeListener, TargetState, TaskId } from "../runtime/runtime.ts";
+import { asksExactlyOnce } from "../settings/connector-settings.ts";
 import type { ConfigRecord, RestartRequest } from "../topics/config-records.ts";
 import type { RunState, StatusRecord } from "../topics/status-records.ts";
 import type { ConfigLog } from "./config-log.ts";
@@ -137,7 +138,7 @@ export class Worker {
 
   /** Sets the parts that are created after the worker, because they need the worker themselves. */
   begin(configLog: ConfigLog, statusLog: StatusLog, runtime: ConnectRuntime): void {
-    const { facts, leader, logger, timers } = this.#parts;
+    const { leader, logger, timers } = this.#parts;
     this.#configLog = configLog;
     this.#statusLog = statusLog;
     this.#runtime = runtime;
@@ -152,7 +153,7 @@ export class Worker {
           (this.#isLeader ? this : leader).setTaskConfigs(connector, configs, configOffset),
         fence: (connector) => (this.#isLeader ? this.fence(connector) : leader.fence(connector)),
       },
-      isExactlyOnce: (entry) => facts.isExactlyOnce && this.#parts.connectorOf(entry.config)?.type === "source",
+      isExactlyOnce: (entry) => this.#isExactlyOnce(entry.config),
       catchUp: () => configLog.readToEnd(),
       onStopped: (item) => this.#reportStopped(item),
     });
@@ -270,8 +271,7 @@ export class Worker {
 
   async changeOffsets(connector: string, offsets: readonly SourceOffset[] | null): Promise<void> {
     const { config, owner } = changes.existing(this.config, connector);
-    if (this.#parts.facts.isExactlyOnce && this.#parts.connectorOf(config)?.type === "source")
-      await this.#fencings.run(connector, () => this.#fence(connector, () => 0));
+    if (this.#isExactlyOnce(config)) await this.#fencings.run(connector, () => this.#fence(connector, () => 0));
     if (offsets === null) await this.#runtime.resetOffsets(connector, config, owner);
     else await this.#runtime.alterOffsets(connector, config, offsets, owner);
     // The user has chosen where the connector goes on, so what lies before that is no gap.
@@ -283,6 +283,11 @@ export class Worker {
   forgetTopics(connector: string): void {
     const topics = this.statuses.topicsOf(connector);
     this.#statusLog.write(topics.map((topic) => ({ kind: "topic", topic, connector, used: null })));
+  }
+
+  #isExactlyOnce(config: Config): boolean {
+    const isOn = this.#parts.facts.isExactlyOnce || asksExactlyOnce(config);
+    return isOn && this.#parts.connectorOf(config)?.type === "source";
   }
 
   async #fence(connector: string, countOf: (entry: ConnectorEntry) => number | null): Promise<void> {

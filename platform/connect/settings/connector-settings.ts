@@ -192,6 +192,11 @@ export const sourceConnectorSettings = definePluginSettings({
     "The time between commits with transaction.boundary=interval. Default: the worker's offset.flush.interval.ms.",
     exactlyOnce("Transaction boundary interval"),
   ),
+  "blumfeld.exactly.once": pluginSetting(
+    blumfeldOnly(bool(false, medium)),
+    "Whether this source writes its records and offsets in transactions even on workers without exactly.once.source.support.",
+    exactlyOnce("Exactly once on any worker"),
+  ),
   "offsets.storage.topic": pluginSetting(string(null, low), "A topic of its own for the connector's offsets.", {
     group: "offsets.topic",
     displayName: "Offsets topic",
@@ -200,6 +205,10 @@ export const sourceConnectorSettings = definePluginSettings({
   ...restartSettings,
   ...otherOptions({ readElsewhere: { "topic.creation.*": "topicCreationSettings" } }),
 });
+
+/** Whether a source's own configuration turns on exactly-once delivery. */
+export const asksExactlyOnce = (config: Readonly<Record<string, string>>): boolean =>
+  config["blumfeld.exactly.once"]?.trim().toLowerCase() === "true";
 
 /** The settings of every sink connector. */
 export const sinkConnectorSettings = definePluginSettings({

@@ -5,6 +5,7 @@ import { capturePlaces, unusedSettings, withResyncDefaults } from "../cdc/index.
 import { passwordPlaces } from "../jdbc/base/machine-password.ts";
 import { readPosition } from "./base/position.ts";
 import { postgresProblems, postgresSettings, unusedPostgresSettings } from "./base/settings.ts";
+import { outboxRewriter } from "./outbox-records.ts";
 
 const connectorWith = (isSlotTemporary: boolean) =>
   defineSource({
@@ -30,7 +31,7 @@ const connectorWith = (isSlotTemporary: boolean) =>
       const unused = unusedSettings(config, unusedPostgresSettings);
       if (Object.keys(unused).length > 0) logger.warn({ settings: unused }, "some settings have no effect here");
       const reader = new PostgresReader({ config, logger, ownerLogin, task, isDryRun, isSlotTemporary });
-      return startChangeTask({ ...context, reader, config, logger, from, isBefore });
+      return startChangeTask({ ...context, reader, config, logger, from, isBefore, rewrite: outboxRewriter(config) });
     },
     capturedTables: async ({ config }) => (await import("./captured-tables.ts")).capturedTables(config),
     traces: async (config, action) => (await import("./source-traces.ts")).sourceTraces(config, action),

@@ -18,7 +18,7 @@ import {
 import { Database, endClient, type Session } from "./base/database.ts";
 import { FollowedHistory, type History } from "./base/history.ts";
 import { readPosition, type StoredPosition, snapshotOffset } from "./base/position.ts";
-import { isOn, publicationOf, valueModes } from "./base/settings.ts";
+import { isOn, outboxOf, publicationOf, valueModes } from "./base/settings.ts";
 import { TypeCatalog } from "./base/type-catalog.ts";
 import { KnownKeys } from "./catalog/known-keys.ts";
 import { readPublication } from "./catalog/publication.ts";
@@ -128,14 +128,14 @@ export class PostgresReader implements ChangeReader {
       await readFirst(running, await chosenTables(running), { created: null, slot: null });
       return;
     }
-    const outbox = (config["blumfeld.outbox.table"] ?? "").trim();
-    if (outbox !== "") await new Outbox(session, outbox).create();
+    const outbox = outboxOf(config);
+    if (outbox !== null) await new Outbox(session, outbox).create();
     const publication = await readPublication(session, publicationOf(config));
     const tables = await tablesToPublish(running, publication);
     checkTableCount(config, tables.length, running.logger);
-    if (outbox !== "" && !tables.some((table) => TableCatalog.nameOf(table) === outbox))
+    if (outbox !== null && !tables.some((table) => TableCatalog.nameOf(table) === outbox.table))
       throw new Error(
-        `blumfeld.outbox.table is ${outbox}, which the connector does not read, so its rows would be deleted unsent; add it to table.include.list`,
+        `blumfeld.outbox.table is ${outbox.table}, which the connector does not read, so its rows would be deleted unsent; add it to table.include.list`,
       );
     const stored = readPosition(run.from);
     const watch = new TableWatch(running);

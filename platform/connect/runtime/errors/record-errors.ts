@@ -96,12 +96,13 @@ export class RecordErrors {
 
 function failure(record: Message | SourceRecord, error: unknown): RecordFailure {
   const message = errorMessage(error);
-  const nextStep = "Set errors.tolerance=all to skip such records, or correct the converter or transform.";
+  const ownStep = "offset" in record ? undefined : record.origin?.nextStep;
+  const nextStep = ownStep ?? "Set errors.tolerance=all to skip such records, or correct the converter or transform.";
   return new RecordFailure(`The record ${placeOf(record)} was refused: ${message}. ${nextStep}`, { cause: error });
 }
 
 /** Says which record it is, by its topic and offset. Leaves out the record's content, which may be secret. */
 export function placeOf(record: Message | SourceRecord): string {
   if ("offset" in record) return `${record.topic}-${record.partition} at offset ${record.offset}`;
-  return `for topic ${record.topic}`;
+  return record.origin === undefined ? `for topic ${record.topic}` : `from ${record.origin.name}`;
 }

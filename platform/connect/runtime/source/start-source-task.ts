@@ -48,7 +48,9 @@ export async function runSourceTask(start: SourceTaskStart, control: TaskControl
   const settings = readSettings(sourceConnectorSettings, { name: id.connector, ...config }, parts.worker);
   const closers = new Closers(control);
   try {
-    const transactionalId = isExactlyOnce(parts) ? transactionalIdOf(parts.groupId, id.connector, id.task) : null;
+    const transactionalId = hasTransactions(parts, settings)
+      ? transactionalIdOf(parts.groupId, id.connector, id.task)
+      : null;
     const producerOptions = sourceProducerOptions(taskClient(parts, control, "producer", id, logger), transactionalId);
     const sendsChanges = connector.capturedTables !== undefined;
     const producer = new Producer({ ...(sendsChanges && largeRecordOptions), ...producerOptions });
@@ -121,6 +123,10 @@ export async function runSourceTask(start: SourceTaskStart, control: TaskControl
   }
 }
 
+function hasTransactions(parts: WorkerParts, settings: SourceSettings): boolean {
+  return isExactlyOnce(parts) || settings.get("blumfeld.exactly.once");
+}
+
 interface DeliveryParts {
   readonly producer: Producer;
   readonly offsets: Awaited<ReturnType<typeof openConnectorOffsets>>;
@@ -135,7 +141,8 @@ function deliveryOf(
   control: TaskControl,
   { boundary, listener, marks, offsets, producer, settings }: DeliveryParts,
 ): SourceDelivery {
-  if (isExactlyOnce(parts)) return new ExactlyOnce({ control, producer, offsets, listener, boundary, checkIsNewest });
+  if (hasTransactions(parts, settings))
+    return new ExactlyOnce({ control, producer, offsets, listener, boundary, checkIsNewest });
   return new AtLeastOnce({
     control,
     producer,

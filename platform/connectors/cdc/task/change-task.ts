@@ -60,6 +60,8 @@ export interface ChangeTaskOptions
   readonly reader: ChangeReader;
   readonly config: Config;
   readonly pollIntervalMs?: number;
+  /** Replaces each record before the worker gets it. */
+  readonly rewrite?: ((record: SourceRecord) => SourceRecord) | undefined;
   readonly isBefore?: SourceTask["isBefore"];
   /** Gets the notices of the reader. */
   readonly logger?: Logger;
@@ -119,7 +121,7 @@ class ChangeTask implements SourceTask {
   }
 
   async poll(): Promise<readonly SourceRecord[]> {
-    const { signal } = this.#options;
+    const { rewrite, signal } = this.#options;
     this.resyncs.onPolledAgain();
     this.#run ??= this.#start();
     await this.#run.connected;
@@ -131,7 +133,7 @@ class ChangeTask implements SourceTask {
     await this.#notices.store();
     this.#polledCount += this.#taken.length;
     this.#taken = null;
-    if (taken.length > 0) return this.resyncs.withState(taken);
+    if (taken.length > 0) return this.resyncs.withState(rewrite === undefined ? taken : taken.map(rewrite));
     // A failure is reported only now, when the worker has got all records that were read before it. So the next run begins after these records.
     this.hasEnded = hasReadAll;
     if (this.#failure === null || this.#queue.recordCount > 0) return taken;
@@ -151,6 +153,13 @@ class ChangeTask implements SourceTask {
   }
 
   async skipOversized(record: SourceRecord, oversize: Oversize): Promise<boolean> {
+    const { origin } = record;
+    const isTolerant = this.#options.config["errors.tolerance"]?.trim().toLowerCase() === "all";
+    if (origin !== undefined && !isTolerant) {
+      const { bytes, bytesMax, setting, topic } = oversize;
+      const problem = `The ${origin.name} has ${bytes} bytes, but ${setting} allows ${bytesMax} for the topic ${topic}`;
+      throw new Error(`${problem}; raise it. ${origin.nextStep}`);
+    }
     // Only a copy of a table can be repaired by a resync. Other readers, such as those of an outbox, need each change.
     if (!this.resyncs.isAutomatic) return false;
     const loss = oversizeLoss(record, oversize);

@@ -242,7 +242,31 @@ export const postgresSettings = definePluginSettings({
     "An outbox table, such as public.outbox. The connector creates it if it is missing, and deletes its rows once their records are in Kafka.",
     display("Outbox", "Outbox table"),
   ),
+  "blumfeld.outbox.format": pluginSetting(
+    string("rows", medium, oneOfAnyCase("rows", "records")),
+    "rows: the outbox's rows become change events, for EventRouter. records: they are records that the client's Outbox has encoded, for ByteArrayConverter.",
+    display("Outbox", "Outbox format"),
+  ),
+  "blumfeld.outbox.skip.ids": pluginSetting(
+    list(null, low),
+    "The ids of outbox rows that are set aside. They are not sent, and stay in the table while they are listed here.",
+    display("Outbox", "Skipped rows"),
+  ),
 });
+
+export interface OutboxSettings {
+  /** SCHEMA.TABLE */
+  readonly table: string;
+  readonly hasRecords: boolean;
+  readonly skippedIds: readonly string[];
+}
+
+export function outboxOf(config: Config): OutboxSettings | null {
+  const table = (config["blumfeld.outbox.table"] ?? "").trim();
+  if (table === "") return null;
+  const hasRecords = lower(config["blumfeld.outbox.format"], "rows") === "records";
+  return { table, hasRecords, skippedIds: config["blumfeld.outbox.skip.ids"]?.match(/[^,\s]+/g) ?? [] };
+}
 
 /** Whether the connector tells the database which part of the write-ahead log is no longer needed. The database may then remove this part. */
 export function isConfirmed(config: Config): boolean {

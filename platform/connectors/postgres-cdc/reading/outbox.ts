@@ -2,6 +2,7 @@
 
 import type { Session } from "../base/database.ts";
 import { parseLsn } from "../base/lsn.ts";
+import type { OutboxSettings } from "../base/settings.ts";
 import { quoted } from "../base/sql.ts";
 
 /**
@@ -10,7 +11,19 @@ import { quoted } from "../base/sql.ts";
  */
 const rowsMax = 100_000;
 
+const rowColumns =
+  "id uuid PRIMARY KEY, aggregatetype varchar(255) NOT NULL, aggregateid varchar(255) NOT NULL, type varchar(255) NOT NULL, payload jsonb";
+/**
+ * A snapshot has no order of commits, and an interrupted one starts over. So this constraint keeps a table of records
+ * empty until Kafka has a position in the log. The client's `Outbox` knows its name.
+ */
+const gate = "relay_has_not_started";
+const recordColumns = `id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, topic text NOT NULL, key bytea, value bytea,
+  headers text NOT NULL, timestamp_ms bigint NOT NULL, CONSTRAINT ${gate} CHECK (false)`;
+
 export class Outbox {
+  readonly #settings: OutboxSettings;
+  #mayBeClosed: boolean;
   readonly #session: Session;
   readonly #table: string;
   /**
@@ -19,20 +32,34 @@ export class Outbox {
    */
   #seen: { readonly ids: readonly string[]; readonly lsn: bigint } | null = null;
 
-  /** `table`: the table's name as `SCHEMA.TABLE`. */
-  constructor(session: Session, table: string) {
-    const [namespace, name] = table.split(".");
+  constructor(session: Session, settings: OutboxSettings) {
+    const [namespace, name] = settings.table.split(".");
+    this.#settings = settings;
+    this.#mayBeClosed = settings.hasRecords;
     this.#session = session;
     this.#table = `${quoted(namespace!)}.${quoted(name!)}`;
   }
 
-  /** Creates the table with the columns that the transform EventRouter expects, unless it exists. */
+  /** Creates the table, unless it exists. */
   async create(): Promise<void> {
     const [found] = await this.#session.query("SELECT to_regclass($1)::text AS name", [this.#table]);
     if (found?.name) return;
     await this.#session.query(
-      `CREATE TABLE IF NOT EXISTS ${this.#table} (id uuid PRIMARY KEY, aggregatetype varchar(255) NOT NULL, aggregateid varchar(255) NOT NULL, type varchar(255) NOT NULL, payload jsonb)`,
+      `CREATE TABLE IF NOT EXISTS ${this.#table} (${this.#settings.hasRecords ? recordColumns : rowColumns})`,
     );
+  }
+
+  /** Lets programs write to a new table of records once an offset is stored. Call this regularly. */
+  async open(storedLsn: bigint): Promise<void> {
+    if (!this.#mayBeClosed) return;
+    const gates = await this.#session.query(
+      "SELECT 1 FROM pg_constraint WHERE conrelid = to_regclass($1) AND conname = $2",
+      [this.#table, gate],
+    );
+    if (gates.length === 0) this.#mayBeClosed = false;
+    else if (storedLsn > 0n) await this.#session.query(`ALTER TABLE ${this.#table} DROP CONSTRAINT ${gate}`);
+    // An idle database gives the connector no position to store, so this writes a commit into its log.
+    else await this.#session.query("SELECT txid_current()");
   }
 
   /**
@@ -53,6 +80,7 @@ export class Outbox {
     );
     if (rows.length === 0) return;
     const [now] = await this.#session.query<{ lsn: string }>("SELECT pg_current_wal_insert_lsn() AS lsn");
-    this.#seen = { ids: rows.map(({ id }) => id), lsn: parseLsn(now!.lsn) };
+    const ids = rows.map(({ id }) => id).filter((id) => !this.#settings.skippedIds.includes(id));
+    this.#seen = { ids, lsn: parseLsn(now!.lsn) };
   }
 }

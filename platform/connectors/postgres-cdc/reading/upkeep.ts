@@ -4,7 +4,7 @@ import type { TaskReport } from "@blumfeld/connect";
 import { housekeepingMs } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
 import { heartbeatRecord, positionRecord } from "../../cdc/index.ts";
-import { isConfirmed } from "../base/settings.ts";
+import { isConfirmed, outboxOf } from "../base/settings.ts";
 import type { ReplicationStream } from "../replication/replication-stream.ts";
 import type { ChangeStream } from "./change-stream.ts";
 import { CheckPace } from "./check-pace.ts";
@@ -55,11 +55,11 @@ export class Upkeep {
     this.#placedLsn = changes.startLsn;
     this.#dueMs.set("setup", performance.now() + housekeepingMs(systemTimers, setupCheckMs));
     this.#slot = config["slot.name"] ?? "debezium";
-    const outbox = (config["blumfeld.outbox.table"] ?? "").trim();
+    const outbox = outboxOf(config);
     this.#isConfirmed = isConfirmed(config);
     const answerMs = Number(config["status.update.interval.ms"] ?? 10_000);
     this.#silenceMsMax = Math.max(Number(config["connection.validation.timeout.ms"] ?? 60_000), 3 * answerMs);
-    this.#outbox = outbox === "" ? null : new Outbox(session, outbox);
+    this.#outbox = outbox === null ? null : new Outbox(session, outbox);
   }
 
   /**
@@ -82,6 +82,7 @@ export class Upkeep {
       await this.#checkIfDue("tables", () => this.#checkTables());
       // The tables come first, or a new one would be reported as missing from a publication that it is about to join.
       await this.#checkIfDue("setup", () => this.#checkTables().then(() => noticeSetup(this.#running)));
+      await this.#outbox?.open(this.#storedLsn);
       if (this.#outbox !== null && this.#isDue("outbox", housekeepingMs(systemTimers, outboxCheckMs)))
         await this.#outbox.clean(this.#storedLsn);
     } finally {
