@@ -155,6 +155,8 @@ export type { OffsetWithEpoch, PartitionOffset, StartAt } from "./consumer/parti
 export type { CopiedPartition, GivenUpOffsets, PositionGap } from "./consumer/position-gap.ts";
 export type { ReadOptions } from "./consumer/reading.ts";
 export type {
+  DatabaseContext,
+  DatabaseRunOptions,
   RunBatches,
   RunMessages,
   RunOptions,
@@ -162,6 +164,8 @@ export type {
   TransactionContext,
 } from "./consumer/run-options.ts";
 export { parseStartAt } from "./consumer/start-at.ts";
+export { type Database, drizzleDatabase, kyselyDatabase, pgDatabase } from "./database/database.ts";
+export { Outbox, type OutboxOptions } from "./database/outbox.ts";
 export { Encryption, type EncryptionOptions, encryptionHeaders } from "./encryption/encryption.ts";
 export { type KeyProvider, keysFromEnvironment, keysFromFile } from "./encryption/key-provider.ts";
 export {
@@ -242,6 +246,7 @@ export {
   string,
   uuid,
 } from "./serde/serde.ts";
+export type { StandardSchema } from "./serde/standard-schema.ts";
 export { type Topic, type TopicSerdes, type TypedMessage, topic } from "./serde/topic.ts";
 export { list, type SerdeWrapping, wrapSerde } from "./serde/wrappers.ts";
 export type { AcknowledgementOutcome, ShareConsumerOptions } from "./share/options.ts";

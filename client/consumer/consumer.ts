@@ -49,7 +49,13 @@ import {
 import { Reading, type ReadOptions } from "./reading.ts";
 import { Runner } from "./run.ts";
 import { newWorkerOffsets } from "./run-copies.ts";
-import { checkRunOptions, type RunOptions, type TransactionalRunOptions } from "./run-options.ts";
+import { DatabaseRun } from "./run-database.ts";
+import {
+  checkRunOptions,
+  type DatabaseRunOptions,
+  type RunOptions,
+  type TransactionalRunOptions,
+} from "./run-options.ts";
 import { type RetriedRun, RunRetries } from "./run-retries.ts";
 import { TransactionalRun } from "./run-transactions.ts";
 import { commitMetadataOf, retriesContext, withRedelivery } from "./run-worker.ts";
@@ -443,28 +449,35 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
    * partition, commits only the offsets below the first unfinished message. Runs until the signal aborts or the consumer
    * is closed, then resolves when running handlers are done. Rejects with the error of a handler or of the group.
    */
-  run(options: RunOptions): Promise<void>;
+  // The overloads are generic, because the compiler then chooses one before it types the argument of `topic.handler`.
+  run<None extends undefined>(options: RunOptions & { readonly database?: None }): Promise<void>;
   /** Each call of the handler is a transaction that also commits the offsets, so that its results exist exactly once. */
-  run(options: TransactionalRunOptions): Promise<void>;
-  async run(given: RunOptions | TransactionalRunOptions): Promise<void> {
+  run<None extends undefined>(options: TransactionalRunOptions & { readonly database?: None }): Promise<void>;
+  /** Each call of the handler is a transaction of PostgreSQL that also stores the position. */
+  run<Client>(options: DatabaseRunOptions<Client>): Promise<void>;
+  async run(given: RunOptions | TransactionalRunOptions | DatabaseRunOptions<unknown>): Promise<void> {
     this.#checkOpen();
     this.#reading.checkFree("run");
     checkRunOptions(given);
     this.#set.commitMetadata = commitMetadataOf(given);
     const options = withRedelivery(given, this.#group);
     if (options.transaction !== undefined) await this.#runInTransactions(options);
-    else await this.#run(options, async () => {});
+    else if (options.database !== undefined) {
+      const stored = new DatabaseRun(options, this.#options, this.#cluster, this.#set);
+      await this.#run(stored.options, () => stored.open(), stored).finally(() => stored.close());
+    } else await this.#run(options, async () => {});
     // A handler's own call of `close` has not waited, so the program learns here that the consumer is closed.
     if (this.#isClosedByCallback) await this.#closing;
   }
 
-  async #run(options: RunOptions, prepare: () => Promise<void>): Promise<void> {
+  async #run(options: RunOptions, prepare: () => Promise<void>, stored?: DatabaseRun): Promise<void> {
     const concurrency = checkedNumber("concurrency", options.concurrency, 1, 1);
     const take: Take<Message | MessageBatch> = options.eachMessage === undefined ? takeBatch : takeMessage;
     const items = this.#reading.forRun(take);
     const retries = options.retry === undefined ? null : this.#retries(options);
     const { clock, deadlines, programLogger: logger } = this.#cluster.context;
-    this.#runner = new Runner(retries?.options ?? options, concurrency, {
+    const retried = retries?.options ?? options;
+    this.#runner = new Runner(stored?.guard(retried) ?? retried, concurrency, {
       handlerMsMax: this.#options.group?.pollIntervalMsMax ?? pollIntervalMsDefault,
       logger,
       nextAtOnce: () => items.nextAtOnce(),

@@ -44,6 +44,8 @@ export class PartitionSet {
   /** The metadata of the offsets that the consumer chooses itself. It outlasts a run, because `close` commits last. */
   commitMetadata: string | null = null;
   readonly fetcher: Fetcher;
+  /** Set while a run keeps its positions elsewhere. It starts the partitions instead of the group's offsets. */
+  starter: ((partition: AssignedPartition, startAsUsual: () => void) => void) | null = null;
   readonly #cluster: ClusterClient;
   readonly #options: ResolvedConsumerOptions;
   readonly #client: ClientFacts;
@@ -262,6 +264,11 @@ export class PartitionSet {
    * was read before goes back to where it began: "latest" would now lie behind the messages that have to come again.
    */
   startCommitted(partition: AssignedPartition, committed: CommittedOffset | null): void {
+    if (this.starter === null) this.#startCommitted(partition, committed);
+    else this.starter(partition, () => this.#startCommitted(partition, committed));
+  }
+
+  #startCommitted(partition: AssignedPartition, committed: CommittedOffset | null): void {
     const { tracker } = partition;
     if (committed !== null) {
       tracker.onCommittedFetched(committed.offset);

@@ -1,6 +1,7 @@
 // The options of `consumer.run`.
 import { clientError } from "../base/errors.ts";
 import type { TopicInput } from "../base/records.ts";
+import type { Database } from "../database/database.ts";
 import { checkHandlers, type FailureDecision, type RunContext } from "../handlers/handler-run.ts";
 import type { Producer } from "../producer/producer.ts";
 import type { Transaction } from "../producer/transaction.ts";
@@ -16,6 +17,8 @@ interface CommonRunOptions {
   readonly outputs?: readonly TopicInput[];
   /** With a producer here, the options are `TransactionalRunOptions`. */
   readonly transaction?: undefined;
+  /** With a database here, the options are `DatabaseRunOptions`. */
+  readonly database?: undefined;
 }
 
 /** The options of `run` with a handler for messages. */
@@ -61,6 +64,7 @@ export interface TransactionContext extends RunContext {
 type InTransaction<Options extends RunOptions> = Pick<Options, "signal" | "onError" | "outputs" | "retry"> & {
   /** A producer with a `transactionalId`. Each call of the handler is one transaction of it. */
   readonly transaction: Producer;
+  readonly database?: undefined;
 };
 
 /** The options of a `run` that writes the results of each message or batch exactly once. */
@@ -74,12 +78,40 @@ export type TransactionalRunOptions =
       readonly eachMessage?: undefined;
     });
 
+/** What a handler gets in a run with the option `database`. */
+export interface DatabaseContext<Client> extends RunContext {
+  /** Write the results with this. The run adds its position and commits when the handler has returned. */
+  readonly transaction: Client;
+}
+
+type InDatabase<Options extends RunOptions, Client> = Omit<
+  Options,
+  "database" | "eachBatch" | "eachMessage" | "orderBy"
+> & {
+  /** Each call of the handler is one transaction of this database. */
+  readonly database: Database<Client>;
+  readonly orderBy?: "partition";
+};
+
+/** The options of a `run` that changes a PostgreSQL database exactly once for each message or batch. */
+export type DatabaseRunOptions<Client> =
+  | (InDatabase<RunMessages, Client> & {
+      readonly eachMessage: (message: Message, context: DatabaseContext<Client>) => unknown;
+      readonly eachBatch?: undefined;
+    })
+  | (InDatabase<RunBatches, Client> & {
+      readonly eachBatch: (batch: MessageBatch, context: DatabaseContext<Client>) => unknown;
+      readonly eachMessage?: undefined;
+    });
+
 /** Refuses what the types forbid, for programs in JavaScript. */
-export function checkRunOptions(options: RunOptions | TransactionalRunOptions): void {
+export function checkRunOptions(options: RunOptions | TransactionalRunOptions | DatabaseRunOptions<unknown>): void {
   const { eachBatch, eachMessage, onError, retry } = options as RunOptions;
   if ((eachMessage === undefined) === (eachBatch === undefined))
     throw clientError("CLIENT_INVALID_ARGUMENT", "run needs either the option eachMessage or eachBatch");
   if (eachBatch !== undefined && retry !== undefined)
     throw clientError("CLIENT_INVALID_OPTION", "the option retry of run needs eachMessage instead of eachBatch");
+  if (options.database !== undefined && options.transaction !== undefined)
+    throw clientError("CLIENT_INVALID_OPTION", "run cannot have both database and transaction; send with an Outbox");
   checkHandlers({ eachBatch, eachMessage, onError });
 }

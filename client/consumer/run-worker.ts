@@ -19,11 +19,12 @@ const metadataBytesMax = 4096;
 interface WorkerOptions extends Pick<RunMessages, "outputs" | "retry"> {
   readonly eachMessage?: ((message: Message, context: never) => unknown) | undefined;
   readonly transaction?: unknown;
+  readonly database?: unknown;
 }
 
 /** What the run's commits tell the console; null if it has nothing to tell. */
-export function commitMetadataOf({ outputs, retry, transaction }: WorkerOptions): string | null {
-  if (outputs === undefined && retry === undefined && transaction === undefined) return null;
+export function commitMetadataOf({ database, outputs, retry, transaction }: WorkerOptions): string | null {
+  if ((outputs ?? retry ?? transaction ?? database) === undefined) return null;
   if (outputs !== undefined && !Array.isArray(outputs))
     throw clientError("CLIENT_INVALID_OPTION", "the option outputs of run must be an array of topics");
   const names = outputs?.map(topicNameOf) ?? [];

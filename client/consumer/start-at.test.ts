@@ -26,3 +26,9 @@ test.each([
   [{ offset: 0, leaderEpoch: 0.5 }, "leaderEpoch 0.5 is not"],
   [{ timestamp: -1 }, '{"timestamp":-1} is not'],
 ])("the refusal of %j names what is wrong", (startAt, message) => expect(() => checkStartAt(startAt)).toThrow(message));
+
+test("the refusal of a database's bigint names its type", () => {
+  expect(() => checkStartAt({ offset: "453" as never })).toThrow("offset 453 is a string instead of a number");
+  expect(() => checkStartAt({ offset: 1, leaderEpoch: 2n as never })).toThrow("leaderEpoch 2 is a bigint");
+  expect(() => checkStartAt(453n as never)).toThrow("the bigint 453 is not a position");
+});

@@ -23,6 +23,8 @@ export function checkStartAt(startAt: StartAt | OffsetWithEpoch): void {
 
 /** Checks an offset and its leader epoch. Throws CLIENT_INVALID_ARGUMENT if one of them is invalid. */
 export function checkOffset({ leaderEpoch = -1, offset }: OffsetWithEpoch): void {
+  checkIsNumber("offset", offset);
+  checkIsNumber("leaderEpoch", leaderEpoch);
   if (!Number.isSafeInteger(offset) || offset < 0)
     throw clientError("CLIENT_INVALID_ARGUMENT", `offset ${offset} is not an integer of 0 or more`);
   if (!Number.isInteger(leaderEpoch) || leaderEpoch < -1)
@@ -32,7 +34,16 @@ export function checkOffset({ leaderEpoch = -1, offset }: OffsetWithEpoch): void
     );
 }
 
+/** Database drivers return a bigint column as a string or a bigint, which look like numbers in a message. */
+function checkIsNumber(name: string, value: unknown): void {
+  if (typeof value !== "string" && typeof value !== "bigint") return;
+  const message = `${name} ${value} is a ${typeof value} instead of a number; convert it with Number(…)`;
+  throw clientError("CLIENT_INVALID_ARGUMENT", message);
+}
+
 function noPlace(given: unknown): KafkaError {
-  const shown = typeof given === "string" ? given : JSON.stringify(given);
+  const isPlain = typeof given === "string" || typeof given === "bigint";
+  const text = isPlain ? String(given) : JSON.stringify(given);
+  const shown = isPlain && /^-?\d+$/.test(text) ? `the ${typeof given} ${text}` : text;
   return clientError("CLIENT_INVALID_ARGUMENT", `${shown} is not a position in a topic: use ${logPlaceForms}`);
 }

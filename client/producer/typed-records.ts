@@ -27,7 +27,7 @@ export function hasTyped(records: readonly AnyRecord[]): boolean {
 }
 
 /** Fetches what the topic's serdes need before they can encode the record, such as a schema. Null if nothing is missing. */
-function prepareTyped({ key, topic, value }: TypedRecord<unknown, unknown>): Promise<void> | null {
+export function prepareTyped({ key, topic, value }: TypedRecord<unknown, unknown>): Promise<void> | null {
   const ofKey = key == null ? null : (topic.key.prepareWrite?.(key, topic.keyContext) ?? null);
   const ofValue = value == null ? null : (topic.value.prepareWrite?.(value, topic.valueContext) ?? null);
   if (ofKey === null || ofValue === null) return ofKey ?? ofValue;
@@ -35,7 +35,7 @@ function prepareTyped({ key, topic, value }: TypedRecord<unknown, unknown>): Pro
 }
 
 /** Encodes the key and the value of a typed record. Throws KafkaError CLIENT_INVALID_ARGUMENT if one of them cannot be encoded. */
-function encodeTyped(record: TypedRecord<unknown, unknown>): ProducerRecord {
+export function encodeTyped(record: TypedRecord<unknown, unknown>): ProducerRecord {
   const { key, topic, value } = record;
   const ofKey = key == null ? undefined : topic.key.headers?.(key, topic.keyContext);
   const ofValue = value == null ? undefined : topic.value.headers?.(value, topic.valueContext);

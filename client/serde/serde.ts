@@ -4,6 +4,7 @@
 // Serializing and deserializing are synchronous, so a record needs no promise. If something has to be fetched first, such as a schema, `prepareWrite` and
 // `prepareRead` return a promise that resolves when it is there. They return null if nothing is missing.
 import type { HeadersInput } from "../base/records.ts";
+import { type StandardSchema, validated } from "./standard-schema.ts";
 
 /** What a serde is told about the bytes that it writes or reads: their topic, and whether they are a key or a value. */
 export interface SerdeContext {
@@ -53,17 +54,25 @@ export function bytes(): Serde<Uint8Array> {
 }
 
 /**
- * JSON. Without `check`, nothing checks at run time that a record's value has the type `Value`. `check` gets the parsed value, and returns it or throws: for
- * example `schema.parse` of zod.
+ * JSON. Without `check`, nothing checks at run time that a record's value has the type `Value`. `check` is a Standard
+ * Schema, such as one of Zod, or a function that gets the parsed value and returns it or throws. It also runs on writes.
  */
-export function json<Value>(check?: (parsed: unknown) => Value): Serde<Value> {
+export function json<Value>(check?: StandardSchema<Value> | ((parsed: unknown) => Value)): Serde<Value> {
+  const parse = (text: string): Value => {
+    const parsed: unknown = JSON.parse(text);
+    if (check === undefined) return parsed as Value;
+    // The schemas of some libraries are functions too.
+    return "~standard" in check ? validated(check, parsed) : check(parsed);
+  };
   return {
     name: "json",
-    serialize: (value) => JSON.stringify(value) ?? refuse("JSON", value),
-    deserialize: (value) => {
-      const parsed: unknown = JSON.parse(value.toString("utf8"));
-      return check === undefined ? (parsed as Value) : check(parsed);
+    serialize(value) {
+      const text = JSON.stringify(value) ?? refuse("JSON", value);
+      // The check gets what a reader will get, where NaN has become null and a Date a string.
+      if (check !== undefined) parse(text);
+      return text;
     },
+    deserialize: (value) => parse(value.toString("utf8")),
   };
 }
 

@@ -9,7 +9,8 @@
 
 import { clientError, KafkaError } from "../base/errors.ts";
 import type { Message } from "../consumer/message.ts";
-import { type Serde, type SerdeContext, string } from "./serde.ts";
+import { json, type Serde, type SerdeContext, string } from "./serde.ts";
+import type { StandardSchema } from "./standard-schema.ts";
 
 /** The serdes for a topic's keys and values. */
 export interface TopicSerdes<Key, Value> {
@@ -17,11 +18,15 @@ export interface TopicSerdes<Key, Value> {
   readonly value: Serde<Value>;
 }
 
-/** A typed topic. If you give a single serde, it is for the values, and the keys are text. */
-export function topic<Value>(name: string, value: Serde<Value>): Topic<string, Value>;
+/** A typed topic. If you give a single serde, it is for the values, and the keys are text. A schema stands for `json(schema)`. */
+export function topic<Value>(name: string, value: Serde<Value> | StandardSchema<Value>): Topic<string, Value>;
 export function topic<Key, Value>(name: string, serdes: TopicSerdes<Key, Value>): Topic<Key, Value>;
-export function topic(name: string, serdes: Serde<unknown> | TopicSerdes<unknown, unknown>): Topic<unknown, unknown> {
+export function topic(
+  name: string,
+  serdes: Serde<unknown> | StandardSchema<unknown> | TopicSerdes<unknown, unknown>,
+): Topic<unknown, unknown> {
   if (typeof name !== "string" || name === "") throw clientError("CLIENT_INVALID_ARGUMENT", "a topic needs a name");
+  if ("~standard" in serdes) return topic(name, json(serdes));
   return new Topic(name, "serialize" in serdes ? { key: string() as Serde<unknown>, value: serdes } : serdes);
 }
 

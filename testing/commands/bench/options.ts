@@ -31,7 +31,7 @@ export const usage = `npm run check -- bench [MEASURE…] [options]
                     connect: a Connect worker that copies files through a topic; its mirror; its sinks for Elasticsearch and S3
                     beside bare scripts; its memory and start with ten connectors,
                     cdc: changes of PostgreSQL, MariaDB and MySQL through a Connect worker: snapshot, log, delay, memory;
-                    one of them: cdc-postgresql, cdc-mariadb, cdc-mysql, cdc-mongodb; cdc-avro: PostgreSQL's changes as Avro,
+                    one of them: cdc-postgresql, cdc-mariadb, cdc-mysql, cdc-mongodb; cdc-outbox: from a commit to its handler; cdc-avro: PostgreSQL's changes as Avro,
                     cdc-tables: 500 quiet tables on their way into the lake; cdc-topics: the size of a database's topics,
                     lake: the Iceberg sink; one by name too: lake-appends, lake-upserts, lake-age, lake-scan,
                     lake-verify, lake-commits,

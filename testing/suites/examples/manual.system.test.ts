@@ -26,6 +26,11 @@ const startedRegistry = /http:\/\/(127\.0\.0\.1|localhost):8081/g;
 const contexts: Readonly<Record<string, string>> = {
   "docs/client/consumer.md": `import type { Consumer } from "@blumfeld/client";
     declare const consumer: Consumer, sink: import("node:stream").Writable;`,
+  "docs/client/databases.md": `import { Consumer, type Database, Outbox, pgDatabase, type Topic } from "@blumfeld/client";
+    type Order = { id: string; cents: number };
+    type Pool = Parameters<typeof pgDatabase>[0];
+    declare const bootstrapServers: string, pool: Pool, order: Order, orders: Topic<string, Order>;
+    declare global { var database: Database<{ query(text: string, values: unknown[]): Promise<unknown> }>; }`,
   "docs/client/observing.md": `import type { Consumer, Message } from "@blumfeld/client";
     declare const bootstrapServers: string, consumer: Consumer, handle: (message: Message) => Promise<void>;`,
   "docs/sql/datastream.md": `import { type DataStream, valueState } from "@blumfeld/sql";

@@ -12,6 +12,7 @@ import { FileCopyMeasure } from "./file-copy-measure.ts";
 import { LakeSinkMeasure } from "./lake-sink-measure.ts";
 import { MirrorMeasure } from "./mirror-measure.ts";
 import { MongodbChanges } from "./mongodb-measure.ts";
+import { OutboxMeasure } from "./outbox-measure.ts";
 import { QuietTablesMeasure } from "./quiet-tables-measure.ts";
 import { SearchSinkMeasure } from "./search-sink-measure.ts";
 import { TenConnectorsMeasure } from "./ten-connectors-measure.ts";
@@ -46,6 +47,7 @@ const measures = {
   "cdc-mariadb": [MariadbChanges],
   "cdc-mysql": [MysqlChanges],
   "cdc-avro": [PostgresAvroChanges],
+  "cdc-outbox": [OutboxMeasure],
   "cdc-tables": [QuietTablesMeasure],
   "cdc-mongodb": [MongodbChanges],
 } satisfies Record<string, Measures>;

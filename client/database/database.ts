@@ -1,0 +1,114 @@
+// What the outbox and `run` need of a PostgreSQL library, and adapters for three of them. The libraries are described
+// by their shapes, so the client does not depend on them.
+import { clientError } from "../base/errors.ts";
+
+/** A PostgreSQL database. `Transaction` is the object on which its library runs the statements of a transaction. */
+export interface Database<Transaction> {
+  /** Commits when `work` resolves, and rolls back when it rejects. */
+  transaction<Result>(work: (transaction: Transaction) => Promise<Result>): Promise<Result>;
+  /** Runs a statement with the parameters $1, $2 and so on, and resolves with its rows. */
+  query(transaction: Transaction, text: string, values: readonly (string | null)[]): Promise<readonly unknown[]>;
+}
+
+interface PgClient {
+  query(text: string, values?: unknown[]): Promise<{ readonly command: string; readonly rows: unknown[] }>;
+  on(event: "error", listener: () => void): unknown;
+  off(event: "error", listener: () => void): unknown;
+  release(isBroken?: boolean): void;
+}
+
+interface PgPool<Client> {
+  readonly totalCount: number;
+  connect(): Promise<Client>;
+  /** The compiler infers `Client` only if both overloads of `pg` are here. */
+  connect(callback: never): void;
+}
+
+type SqlTag<Statement> = (strings: TemplateStringsArray, ...values: unknown[]) => Statement;
+
+/** The database of a `Pool` of the package `pg`. */
+export function pgDatabase<Client extends PgClient>(pool: PgPool<Client>): Database<Client> {
+  if (typeof pool?.totalCount !== "number") throw clientError("CLIENT_INVALID_ARGUMENT", "pgDatabase needs a pg.Pool");
+  return {
+    async transaction(work) {
+      const client = await pool.connect();
+      let isBroken = false;
+      // Without a listener, a lost connection would end the process. The next statement reports the loss.
+      const onBroken = (): void => {
+        isBroken = true;
+      };
+      client.on("error", onBroken);
+      try {
+        await client.query("BEGIN");
+        const result = await work(client);
+        const { command } = await client.query("COMMIT");
+        if (command === "COMMIT") return result;
+        throw new Error("the transaction was rolled back, because one of its statements had failed");
+      } catch (error) {
+        await client.query("ROLLBACK").catch(onBroken);
+        throw error;
+      } finally {
+        client.release(isBroken);
+        client.off("error", onBroken);
+      }
+    },
+    async query(client, text, values) {
+      refuseOutside(client, pool);
+      return (await client.query(text, [...values])).rows;
+    },
+  };
+}
+
+/** The database of Drizzle. `sql` is the function of that name in `drizzle-orm`. */
+export function drizzleDatabase<Statement, Transaction extends { execute(statement: Statement): PromiseLike<unknown> }>(
+  db: { transaction<Result>(work: (transaction: Transaction) => Promise<Result>): Promise<Result> },
+  sql: SqlTag<Statement>,
+): Database<Transaction> {
+  return {
+    transaction: (work) => db.transaction(work),
+    async query(transaction, text, values) {
+      refuseOutside(transaction, db);
+      const result = await transaction.execute(tagged(sql, text, values));
+      // Drizzle returns the result of its driver.
+      return Array.isArray(result) ? result : (result as { readonly rows: unknown[] }).rows;
+    },
+  };
+}
+
+/** The database of Kysely. `sql` is the function of that name in `kysely`. */
+export function kyselyDatabase<Transaction>(
+  db: { transaction(): { execute<Result>(work: (transaction: Transaction) => Promise<Result>): Promise<Result> } },
+  sql: SqlTag<{ execute(transaction: NoInfer<Transaction>): Promise<{ readonly rows: readonly unknown[] }> }>,
+): Database<Transaction> {
+  return {
+    transaction: (work) => db.transaction().execute(work),
+    async query(transaction, text, values) {
+      refuseOutside(transaction, db);
+      return (await tagged(sql, text, values).execute(transaction)).rows;
+    },
+  };
+}
+
+/** The whole database has the same methods as a transaction, but would commit the statement on its own. */
+function refuseOutside(transaction: unknown, whole: unknown): void {
+  if (transaction === whole)
+    throw clientError("CLIENT_INVALID_ARGUMENT", "pass the open transaction instead of the pool or the database");
+}
+
+function tagged<Statement>(sql: SqlTag<Statement>, text: string, values: readonly unknown[]): Statement {
+  const strings = text.split(/\$\d+/);
+  const inOrder = [...text.matchAll(/\$(\d+)/g)].map(([, number]) => values[Number(number) - 1]);
+  return sql(Object.assign(strings, { raw: [...strings] }), ...inOrder);
+}
+
+const causesMax = 8;
+
+/** PostgreSQL's code for the error or for one of its causes. Null if the error is not from the server. */
+export function sqlStateOf(error: unknown): string | null {
+  let cause = error;
+  for (let count = 0; count < causesMax && cause instanceof Error; count++) {
+    if ("severity" in cause && "code" in cause) return String(cause.code);
+    cause = cause.cause;
+  }
+  return null;
+}

@@ -1,0 +1,140 @@
+// Tests the way from one PostgreSQL transaction to another: the outbox, its relay on a worker with default settings, and
+// `run` with the option `database`.
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { Consumer, type Database, json, Outbox, pgDatabase, topic } from "@blumfeld/client";
+import { outboxRelayConfig } from "@blumfeld/operations/outbox-relay";
+import { startCluster } from "@blumfeld/testkit";
+import pg from "pg";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { PostgresRuns } from "../../commands/compat/cdc/postgres-runs.ts";
+import { databasePassword } from "../../commands/compat/connect/databases.ts";
+import { startWorker } from "../../commands/compat/connect/workers.ts";
+import { testDatabaseRuns } from "../client/database-runs.ts";
+
+let runs: PostgresRuns;
+let url: string;
+let pool: pg.Pool;
+let database: Database<pg.PoolClient>;
+beforeAll(async () => {
+  runs = await PostgresRuns.start();
+  url = `postgresql://postgres:${encodeURIComponent(databasePassword)}@127.0.0.1:${runs.server.port}/postgres`;
+  pool = new pg.Pool({ connectionString: url });
+  // The tests end connections on purpose.
+  pool.on("error", () => {});
+  database = pgDatabase(pool);
+}, 120_000);
+afterAll(async () => {
+  await pool?.end();
+  await runs?.close();
+}, 60_000);
+
+const patiently = { timeout: 60_000 };
+const member = { isolationLevel: "read_committed", autoOffsetReset: "earliest" } as const;
+const column = async (text: string) => (await runs.client.query({ text, rowMode: "array" })).rows.flat();
+
+describe("run", { timeout: 60_000 }, () => testDatabaseRuns(() => database));
+
+test("a stalled member commits nothing, and does not hold up its successor", patiently, async () => {
+  await using cluster = await startCluster();
+  const payments = await cluster.createTopic();
+  await payments.send(["1", "2", "3", "4"].map((value) => ({ value })));
+  await pool.query("CREATE TABLE amounts (amount int)");
+  const total = () => column("SELECT sum(amount)::int FROM amounts");
+  const start = (stall: () => unknown) => {
+    const consumer = cluster.consumer({ ...member, groupId: "ledger" });
+    // With manual assignments, only the database can tell the first member that it was replaced.
+    consumer.assign([{ topic: payments.name, partition: 0 }]);
+    const done = consumer.run({
+      database,
+      async eachMessage(message, { transaction }) {
+        await transaction.query("INSERT INTO amounts VALUES ($1)", [message.valueText()]);
+        if (message.offset === 1) await stall();
+      },
+    });
+    return () => Promise.all([consumer.close(), done]);
+  };
+  const stalled: (() => void)[] = [];
+  const stopFirst = start(() => new Promise<void>((resume) => stalled.push(resume)));
+  await expect.poll(() => stalled.length, patiently).toBe(1);
+  const stopSecond = start(() => {});
+  await expect.poll(total, patiently).toEqual([10]);
+  await stopSecond();
+  stalled[0]!();
+  await payments.send({ value: "100" });
+  await expect.poll(total, patiently).toEqual([110]);
+  await stopFirst();
+});
+
+test("each committed order is charged once and in order, although the relay is killed", {
+  timeout: 240_000,
+}, async () => {
+  await using cluster = await startCluster();
+  const { bootstrapServers } = cluster;
+  const folder = mkdtempSync(join(tmpdir(), "blumfeld-outbox-"));
+  // These only make the killed worker leave its group sooner.
+  const properties = { "session.timeout.ms": 6000, "heartbeat.interval.ms": 1000 };
+  const newWorker = () =>
+    startWorker({ kind: "blumfeld", folder, bootstrap: bootstrapServers, group: "relay", properties });
+  let worker = await newWorker();
+  onTestFinished(async () => {
+    await worker[Symbol.asyncDispose]();
+    rmSync(folder, { recursive: true });
+  }, 60_000);
+  const stored = await cluster.createTopic("orders");
+  const orders = topic(stored.name, json<{ id: number; note?: string }>());
+  const outbox = new Outbox(database, { recordBytesMax: 3_000_000 });
+  const timestamp = Date.now();
+  const place = (id: number, note?: string) =>
+    database.transaction((transaction) =>
+      outbox.send(transaction, {
+        topic: orders,
+        key: "c",
+        value: { id, note },
+        timestamp,
+        headers: { a: "é", b: null },
+      }),
+    );
+  await expect(place(0)).rejects.toThrow("relay has never run");
+  await worker.ask("PUT", "/connectors/shop/config", outboxRelayConfig("shop", url));
+  await outbox.ready();
+
+  await pool.query("CREATE TABLE charges (turn serial, id int)");
+  const charged = () => column("SELECT id FROM charges ORDER BY turn");
+  const cuts = new Set([10, 50]);
+  await using consumer = new Consumer({ ...member, bootstrapServers, groupId: "billing" });
+  consumer.subscribe([orders]);
+  const running = consumer.run({
+    database,
+    eachMessage: orders.handler(async ({ value }, { transaction }) => {
+      await transaction.query("INSERT INTO charges (id) VALUES ($1)", [value.id]);
+      if (cuts.delete(value.id)) await transaction.query("SELECT pg_terminate_backend(pg_backend_pid())");
+    }),
+  });
+  const ids = Array.from({ length: 120 }, (_, index) => index + 1);
+  for (const id of ids) {
+    await place(id);
+    if (id === 40) await expect.poll(charged, patiently).toHaveLength(40);
+    if (id === 80) process.kill(worker.pid, "SIGKILL");
+  }
+  const rolledBack = database.transaction(async (transaction) => {
+    await outbox.send(transaction, { topic: orders, value: { id: -1 } });
+    throw new Error("out of stock");
+  });
+  await expect(rolledBack).rejects.toThrow("out of stock");
+  worker = await newWorker();
+  await expect.poll(charged, patiently).toEqual(ids);
+
+  await place(0, "x".repeat(2_000_000));
+  await place(121);
+  const status = async () => JSON.stringify(await worker.ask("GET", "/connectors/shop/status"));
+  await expect.poll(status, patiently).toContain("add 122 to blumfeld.outbox.skip.ids");
+  await worker.ask("PUT", "/connectors/shop/config", outboxRelayConfig("shop", `${url}?skip=122`));
+  await expect.poll(charged, patiently).toEqual([...ids, 121]);
+  await expect.poll(() => column("SELECT id::int FROM blumfeld_outbox"), patiently).toEqual([122]);
+  const first = (await stored.records())[0]!;
+  expect([first.keyText(), first.valueText(), first.timestamp]).toEqual(["c", '{"id":1}', timestamp]);
+  expect(first.headers.map(({ key, value }) => `${key}=${value}`)).toEqual(["a=é", "b=null"]);
+  await Promise.all([consumer.close(), running, worker.stop()]);
+});
