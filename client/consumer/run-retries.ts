@@ -78,6 +78,7 @@ export class RunRetries {
   }
 
   async #openRedelivery(sources: readonly string[]): Promise<string[]> {
+    if (this.options.retry?.redelivery === false) return [];
     if (this.#retry.deadLetter === null || sources.length === 0 || !this.#host.isSubscribed()) return [];
     // A program that commits by itself would commit the original place of a redelivered message, and so move back.
     if (!this.#host.isAutoCommitted && this.options.decideInTransaction === undefined) return [];

@@ -91,8 +91,8 @@ async function recordOf(
   const topic = to === undefined ? origin.topic : to(message, origin);
   if (topic === null || topics?.includes(topic) === false) return null;
   const { key, value } = message;
-  const redelivery = topic === origin.topic ? await targets.redeliveryOf(letter) : null;
-  if (redelivery !== null) return { topic: redelivery, key, value, headers: redeliveryHeaders(message) };
+  const redelivery = await targets.redeliveryOf(letter);
+  if (redelivery !== null) return { topic: redelivery, key, value, headers: redeliveryHeaders(message, topic) };
   const others = await targets.furtherReaders(topic, group);
   if (others.length > 0) onOtherGroups?.(topic, others);
   return { topic, key, value, headers: ownHeaders(message).filter(([name]) => !name.startsWith(connectPrefix)) };

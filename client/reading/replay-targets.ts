@@ -38,7 +38,7 @@ export class ReplayTargets {
     const obstacle = await this.#obstacleOf(group, topic);
     if (obstacle !== null) {
       const problem = `${place} cannot go to group ${group} alone, because ${obstacle}`;
-      const advice = "start a worker of this group with retry.deadLetter, or replay to all groups";
+      const advice = "fix that, or replay another group's letters (--group), or replay to all groups (--all-groups)";
       throw clientError("CLIENT_INVALID_ARGUMENT", `${problem}; ${advice}`);
     }
     this.#existing.add(topic);
@@ -49,6 +49,7 @@ export class ReplayTargets {
   async #obstacleOf(group: string, topic: string): Promise<string | null> {
     const { error } = (await this.#admin.describeTopics([topic]))[0]!;
     if (error?.code === "UNKNOWN_TOPIC_OR_PARTITION") return `the topic ${topic} is missing`;
+    if (error?.code === "TOPIC_AUTHORIZATION_FAILED") return `you lack the permission Write on ${topic}`;
     if (error !== null) throw error;
     const { members, state } = (await this.#admin.describeGroups([group]))[0]!;
     const isRead = members.some(({ assignment }) => assignment.some((place) => place.topic === topic));

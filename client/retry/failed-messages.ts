@@ -181,9 +181,10 @@ export class FailedMessages {
     const waits = this.#waits.get(message) ?? 0;
     const retry = this.#retry;
     const before = this.#failureOf(message);
-    const from = before ?? message;
+    // A redelivered message of a topic that this member does not read keeps its origin, for the next replay.
+    const isStray = before === null && topic === this.#redelivery?.topic;
+    const from = (isStray ? failureOrigin(message) : before) ?? message;
     const attempts = (before?.attempts ?? 0) + attemptsHere - waits;
-    const isStray = from.topic === this.#redelivery?.topic;
     if (!isStray && attempts < retry.attempts && (await retry.isRetriable(error))) {
       const delayMs = delayAfter(retry, attempts);
       if (!retry.hasTopics) return { retryAfterMs: delayMs };
@@ -259,7 +260,7 @@ export class FailedMessages {
   }
 
   async #send(topic: string, message: Message, failure: Omit<Failure, "groupId">, write?: CopyWriter): Promise<void> {
-    const source = failure.from.topic;
+    const source = (this.#failureOf(message) ?? message).topic;
     if (!this.#knownSources.has(source)) {
       const pair = `${topic} ${source}`;
       if (!this.#retained.has(pair)) this.#retained.set(pair, this.#retain(topic, source));

@@ -65,10 +65,10 @@ export function ownHeaders(message: Message): (readonly [string, Bytes])[] {
 }
 
 /** The headers of a dead letter that returns to its group: its own, and those that say where it comes from. */
-export function redeliveryHeaders(letter: Message): (readonly [string, Bytes])[] {
+export function redeliveryHeaders(letter: Message, topic: string): (readonly [string, Bytes])[] {
   const kept: string[] = [names.topic, names.partition, names.offset, names.group, originalTimestampHeader];
   const headers = letter.headers.filter(({ key }) => !key.startsWith(prefix) || kept.includes(key));
-  return headers.map(({ key, value }) => [key, value] as const);
+  return headers.map(({ key, value }) => [key, key === names.topic ? topic : value] as const);
 }
 
 export interface Failure {

@@ -32,6 +32,8 @@ export interface RetryOptions extends ShareRetryOptions {
    * is lost.
    */
   readonly topics?: boolean;
+  /** False: the run does not read `GROUP-blumfeld-redelivery`, so its dead letters can only be replayed to all groups. */
+  readonly redelivery?: boolean;
 }
 
 export interface ResolvedRetry {

@@ -28,7 +28,7 @@ export function addReplayCommand(topic: Command, io: CliIo): void {
     .option("--group <group>", "only those of this group")
     .option("--limit <count>", "list at most so many", "100")
     .action((name: string, flags: ListFlags) => list(io, name, flags));
-  command("replay", "Send dead letters again: to the group that failed if possible, else to their topic.")
+  command("replay", "Send dead letters again: a worker's to its group alone, and others to their topic.")
     .option("--group <group>", "only those of this group; fails if it cannot get them alone")
     .option("--all-groups", "send them to the topics where they failed, and so to every group there")
     .option("--to <topic,…>", "only to these topics; a dead letter can name any topic")

@@ -138,6 +138,10 @@ test("a redelivered record of a topic that the worker does not read never reache
   await producer.send(["foreign", "own"].map(letterOf));
   const [first] = await handle(member("strict", "own"), 1, { eachMessage() {}, retry: { deadLetter: "own.dead" } });
   expect([first!.valueText(), await values("own.dead")]).toEqual(["own", ["foreign"]]);
+  expect(await waiting("own.dead")).toEqual([expect.stringContaining("strict foreign@0")]);
+  await replayDeadLetters({ ...client, deadLetter: "own.dead", audience: "group", to: () => "own" });
+  const [renamed] = await handle(member("strict", "own"), 1, working("own.dead"));
+  expect([renamed!.topic, renamed!.valueText(), await values("own")]).toEqual(["own", "foreign", []]);
 });
 
 test.each([false, true])(
@@ -191,6 +195,12 @@ test.each(["new", "existing", "transactional"])(
     expect([again!.value!.equals(value), String(again!.header("__dlq.errors.group"))]).toEqual([true, topic]);
   },
 );
+
+test("a worker can do without a redelivery topic", slow, async () => {
+  await producer.send({ topic: "plain", value: "a" });
+  await handle(member("plain", "plain"), 1, { eachMessage() {}, retry: { deadLetter: "dead", redelivery: false } });
+  expect((await admin.listTopics()).map(({ name }) => name)).not.toContain("plain-blumfeld-redelivery");
+});
 
 test("the neighbours of a refused letter are not sent twice", slow, async () => {
   const options = { ...client, deadLetter: "mixed.dead" };
