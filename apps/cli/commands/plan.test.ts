@@ -127,7 +127,7 @@ test("the plan and its result warn of added partitions", async () => {
   await runBlumWith({ input: "1\n" }, "produce", "keyed", "-b", broker.bootstrap);
   const [, warning] = await plan("topics: { keyed: { partitions: 2 } }");
   expect(warning).toMatch(/warning: .*out of order/);
-  expect(await blum("apply", file)).toMatchObject({ code: 0, out: expect.stringContaining(warning!) });
+  expect(await blum("apply", file)).toMatchObject({ code: 0, error: expect.stringContaining(warning!.trim()) });
 });
 
 test("the plan checks values", async () => {

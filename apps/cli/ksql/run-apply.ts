@@ -49,7 +49,8 @@ export async function planKsqlScript(io: CliIo, file: string | Script, flags: Ap
   const client = await clientOf(io, flags);
   const steps = await stepsOf(client, { ...script, text: withoutContinuations(script.text) }, flags);
   return {
-    steps: steps.map(({ action, subject, warnings }) => ({
+    steps: steps.map(({ action, statement, subject, warnings }) => ({
+      statement,
       subject,
       action,
       text: actionTexts[action],

@@ -30,6 +30,17 @@ const samplesMax = 20;
 export const converterOptions = (part: "key" | "value", format: Format): Record<string, string> =>
   Object.fromEntries(Object.entries(converters[format]).map(([name, value]) => [`${part}.converter${name}`, value]));
 
+/** What an existing sink takes the keys or values for. Null if its settings do not tell. */
+export function sampleOfSink(config: Readonly<Record<string, string>>, part: "key" | "value"): Sample | null {
+  const isUpsert = config["iceberg.tables.upsert-mode-enabled"] === "true";
+  const format = (formats as Format[]).find((one) =>
+    Object.entries(converterOptions(part, one)).every(([name, value]) => config[name] === value),
+  );
+  if (format === undefined || (part === "key" && !isUpsert)) return null;
+  const followsKeys = !("iceberg.tables.default-id-columns" in config) || "iceberg.tables.source-connector" in config;
+  return { format, isChange: isUpsert && followsKeys };
+}
+
 export const sampleOfSchema = ({ text, type }: NewSchema): Sample => ({
   format: registered[type],
   isChange: ["Envelope", ...envelopeFields].every((name) => text.split(/\W/).includes(name)),

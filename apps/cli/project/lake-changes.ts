@@ -4,9 +4,18 @@ import type { DesiredTable } from "@blumfeld/operations/desired/desired-state";
 import type { PlannedChange } from "@blumfeld/operations/desired/planned-change";
 import { type AssumedSchema, withAssumedSchemas } from "@blumfeld/registry/assumed";
 import { CliFailure } from "@blumfeld/terminal/failure";
+import { storedConfig } from "../connect/connector-calls.ts";
+import { clientOf } from "../connect/worker-flags.ts";
 import { type AddFlags, plannedSink, samplerOf } from "../lake/add.ts";
-import { type Format, formats, type Sample, type Sampler, sampleOfSchema } from "../lake/record-format.ts";
-import { tableNameOf } from "../lake/topic-routes.ts";
+import {
+  type Format,
+  formats,
+  type Sample,
+  type Sampler,
+  sampleOfSchema,
+  sampleOfSink,
+} from "../lake/record-format.ts";
+import { sinkNameOf, tableNameOf } from "../lake/topic-routes.ts";
 import { registryOf } from "../schema/registry-connection.ts";
 import { connectorChange } from "./connector-changes.ts";
 import { orObstacle } from "./obstacle.ts";
@@ -29,7 +38,10 @@ export async function lakeChanges(
         throw new CliFailure(`there will be no topic ${topic}`, "declare it under topics");
       const flags = { ...planning.flags, ...addFlagsOf(table) };
       const ofRecords = existing.has(topic) ? await samplerOf(io, topic, flags) : null;
+      // The same file must not change a table that has rows, only because its topic has other records today.
+      const stored = await storedConfig(await clientOf(io, flags), sinkNameOf(name));
       const sample: Sampler = async (part) =>
+        sampleOfSink(stored ?? {}, part) ??
         (await ofRecords?.(part)) ??
         (await sampleOfSubject(planning, schemas, `${topic}-${part}`)) ??
         // A key without a schema cannot be read in the format of the values.

@@ -54,9 +54,12 @@ export async function applyProject(planning: Planning): Promise<void> {
         "nothing was changed; read the plan, and carry it out with `blum apply --yes`",
       );
     }
+    const warn = (warning: string): void => io.error(warningLine(warning));
     for (const [index, change] of changes.entries()) {
+      // After a failure or an interruption, the next plan would no longer have these warnings.
+      for (const warning of change.warnings ?? []) warn(warning);
       try {
-        await change.make(admin, (warning) => io.error(warningLine(warning)));
+        await change.make(admin, warn);
       } catch (error) {
         const done = shownChanges(changes.slice(0, index)).length;
         throw new CliFailure(
@@ -65,6 +68,7 @@ export async function applyProject(planning: Planning): Promise<void> {
         );
       }
     }
-    printChanges(io, flags, changes, "made");
+    const made = flags.json === true ? changes : changes.map((change) => ({ ...change, warnings: [] }));
+    printChanges(io, flags, made, "made");
   });
 }

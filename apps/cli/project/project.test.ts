@@ -2,6 +2,7 @@
 import { join } from "node:path";
 import type { ConnectClient } from "@blumfeld/connect/client";
 import { expect, test } from "vitest";
+import { converterOptions, sampleOfSink } from "../lake/record-format.ts";
 import { temporaryFolder } from "../test-support/blum-process.ts";
 import { connectorChange } from "./connector-changes.ts";
 import { stampOf } from "./file-stamps.ts";
@@ -32,6 +33,16 @@ test.each([
   ["workers: { a: [] }", "workers.a should be a list"],
 ])("%s is refused", (text, problem) => {
   expect(() => projectOf(text)).toThrow(problem);
+});
+
+test("an existing sink keeps its formats and its mode", () => {
+  const append = { ...converterOptions("key", "string"), ...converterOptions("value", "json-with-schemas") };
+  const upsert = { ...append, "iceberg.tables.upsert-mode-enabled": "true" };
+  expect(sampleOfSink({}, "value")).toBeNull();
+  expect(sampleOfSink(append, "key")).toBeNull();
+  expect(sampleOfSink(append, "value")).toEqual({ format: "json-with-schemas", isChange: false });
+  expect(sampleOfSink(upsert, "key")).toEqual({ format: "string", isChange: true });
+  expect(sampleOfSink({ ...upsert, "iceberg.tables.default-id-columns": "id" }, "value")?.isChange).toBe(false);
 });
 
 test("only a watched file changes the stamp", async () => {

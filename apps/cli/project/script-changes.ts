@@ -9,6 +9,7 @@ import type { ScriptPlan } from "../sql/script-plan.ts";
 import type { Script } from "../sql/statement-failure.ts";
 import { orObstacle } from "./obstacle.ts";
 import { type Planning, pathIn } from "./project.ts";
+import { asPrelude, Definitions } from "./script-sequence.ts";
 
 type Kind = "ksql" | "sql";
 
@@ -21,24 +22,17 @@ function planScript({ flags, io }: Planning, kind: Kind, script: Script, assumed
 export async function scriptChanges(planning: Planning, kind: Kind, assumed: Assumed) {
   const { flags, io, project } = planning;
   const changes: PlannedChange[] = [];
-  const scriptBySubject = new Map<string, string>();
+  const definitions = new Definitions();
   let prelude = "";
   for (const name of project[kind]) {
     const planned = await orObstacle(kind, name, async () => {
       const script = await readScript(io, pathIn(project, name));
       const steps = await stepsAfter(prelude, script, (whole) => planScript(planning, kind, whole, assumed));
       const changed = steps.filter(({ isChange }) => isChange);
-      // Two scripts that disagree would undo each other in every run.
-      const contested = changed.find(({ subject }) => scriptBySubject.has(subject))?.subject;
-      if (contested !== undefined)
-        throw new CliFailure(
-          `${contested} is also defined in ${scriptBySubject.get(contested)}`,
-          "keep its statements in one script",
-        );
-      for (const { subject } of steps) scriptBySubject.set(subject, name);
+      definitions.add(name, steps);
       const warnings = steps.flatMap((step) => step.warnings);
       // Later scripts may use these streams and tables. Those of a SQL script end with its session.
-      if (kind === "ksql" && changed.length > 0) prelude += `${script.text}\n;\n`;
+      if (kind === "ksql" && changed.length > 0) prelude += asPrelude(script.text);
       const make = async (): Promise<void> => {
         // What was assumed exists now, and only a plan of the real state may run.
         const plan = await planScript(planning, kind, script);

@@ -2,6 +2,8 @@
 
 export interface ScriptStep {
   readonly subject: string;
+  /** Only the steps of ksqlDB have it. */
+  readonly statement?: string;
   readonly action: string;
   /** The action in words, with its reason. */
   readonly text: string;
