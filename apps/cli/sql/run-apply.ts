@@ -156,6 +156,7 @@ async function awaitSwap(gateway: GatewayClientOptions, step: Step, show: ShowPr
   if (outdatedId === null) return;
   const isLive = (state = ""): boolean => ["RUNNING", "RESTARTING"].includes(state);
   let lagMax = 1;
+  let restartsBefore: number | undefined;
   for (; ; await sleep(systemTimers, lookEveryMs)) {
     const jobs = await listJobs(gateway);
     const job = jobs.find(({ jid }) => jid === id);
@@ -166,10 +167,11 @@ async function awaitSwap(gateway: GatewayClientOptions, step: Step, show: ShowPr
         `${gateway.url} is of an earlier release, and does not end the rebuild of ${plainText(title)} by itself`,
         `upgrade it and apply the script again, or run STOP JOB '${outdatedId}' when the new job has caught up`,
       );
-    if (job?.["is-rebuilding"] !== true || (job.restarts ?? 0) >= restartsMax)
+    restartsBefore ??= job?.restarts ?? 0;
+    if (job?.["is-rebuilding"] !== true || (job.restarts ?? 0) - restartsBefore >= restartsMax)
       throw new CliFailure(
         `the rebuild of ${plainText(title)} ${job?.error ? `fails: ${plainText(job.error)}` : "has ended"}`,
-        `the old job keeps running. Correct the script and apply it again, or end the rebuild with STOP JOB '${id}'`,
+        `the old job keeps running until a new one has caught up. Correct the script and apply it again, or end the rebuild with STOP JOB '${id}'`,
       );
     const lag = job["pending-records"] ?? null;
     lagMax = Math.max(lagMax, lag ?? 0);

@@ -47,6 +47,8 @@ describe("An INSERT of a script", () => {
   test("is matched by its QUERY_ID without a warning", async () => {
     const { plan } = await serverWith(named(0));
     expect(await plan(named(1))).toMatchObject([{ action: "replace", warnings: [] }]);
+    expect(await plan(insert(1))).toMatchObject([{ action: "create" }]);
+    await expect(plan(insert(0))).rejects.toThrow("its id cannot change");
     await expect(plan(named(1, "shop"))).rejects.toThrow("Q cannot continue with other sources");
     await expect(plan(named(0) + named(1))).rejects.toThrow("Two statements of the script have the QUERY_ID Q");
   });
@@ -58,6 +60,7 @@ describe("An INSERT of a script", () => {
       { action: "unchanged" },
     ]);
     expect(await actions(insert(1) + insert(1, "shop"))).toEqual(["replace", "create"]);
+    await expect(plan(named(0))).rejects.toThrow("its id cannot change");
     for (const text of [insert(0, "shop"), named(1)])
       expect(await plan(text)).toMatchObject([
         { action: "create", warnings: [expect.stringContaining("keep inserting")] },

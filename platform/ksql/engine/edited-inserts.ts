@@ -4,6 +4,7 @@ import { refusal } from "../base/errors.ts";
 import { replacesSetting } from "../base/query-settings.ts";
 import { type Catalog, isVisible, type PersistentQuery } from "../catalog/catalog.ts";
 import type { PersistentPlan } from "../plan/persistent-plan.ts";
+import { parseStatement } from "../syntax/parse.ts";
 import type { StatementOf } from "../syntax/statements.ts";
 import { queryList, type StatementEnvironment } from "./change.ts";
 import { WithOptions } from "./options.ts";
@@ -25,11 +26,12 @@ const givenIdOf = ({ options }: Insert): string | undefined =>
 const standsFor = (statement: Insert, query: PersistentQuery): boolean =>
   givenIdOf(statement) === query.id || isSameStatement(statement, query.statement);
 
-/** Whether the statement may be an edited version of the query. */
-function resembles(statement: Insert, { sources }: PersistentQuery): boolean {
+/** Whether the statement may be an edited version of the query. With a QUERY_ID on either side, it is not. */
+function resembles(statement: Insert, { sources, statement: stored }: PersistentQuery): boolean {
   const { from, joins } = statement.query;
   const read = [from, ...joins.map(({ source }) => source)];
-  return givenIdOf(statement) === undefined && read.some(({ name }) => sources.includes(name));
+  const hasId = [statement, parseStatement(stored) as Insert].some((each) => givenIdOf(each) !== undefined);
+  return !hasId && read.some(({ name }) => sources.includes(name));
 }
 
 const insertsInto = (name: string, catalog: Catalog): PersistentQuery[] =>
@@ -50,6 +52,14 @@ export async function matchInsert(
   if (own !== undefined) return { id: own.id };
   const unlisted = running.filter((query) => !script.some((each) => standsFor(each, query)));
   if (unlisted.length === 0) return {};
+  const renamed = unlisted.find(({ statement: stored }) =>
+    isSameStatement({ ...statement, options: (parseStatement(stored) as Insert).options }, stored),
+  );
+  if (renamed !== undefined)
+    throw refusal(
+      `${renamed.id} runs this statement already, and its id cannot change. Undo the change of QUERY_ID, or terminate the query first.`,
+      at,
+    );
   const similar = unlisted.filter((query) => resembles(statement, query));
   const [old] = similar;
   const list = await queryList(old === undefined ? unlisted : similar, environment);

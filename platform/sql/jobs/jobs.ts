@@ -116,7 +116,7 @@ export class Jobs {
       if (job.guard !== undefined && !isStored) checkpoints.ownership = { ...job.guard.ownership, id, name: job.name };
       if (!isContinued) {
         checkpoints.limitWatermarks();
-        checkpoints.useNewDefaults();
+        if (job.settings.savepoint === null) checkpoints.useNewDefaults();
       }
       copy = beginState(job, store.state, disk);
     } catch (error) {

@@ -11,6 +11,7 @@ type Decode = ReturnType<typeof decoderOf>;
 interface Feed {
   readonly source: Source;
   readonly userName: string | null;
+  readonly isolationLevel: string | undefined;
   readonly stop: AbortController;
   /** Each reader, with the offset from which it wants each partition. */
   readonly readers: Map<RowQueue<SourceRecord>, ReadonlyMap<number, number>>;
@@ -30,9 +31,18 @@ export class SharedFeeds {
     const { signal, user } = reading;
     const starts = await resolveStartOffsets(reading);
     signal.throwIfAborted();
-    const runningFeed = [...this.#feeds].find((each) => each.source === source && each.userName === user.name);
+    const isolationLevel = reading.options?.isolationLevel;
+    const runningFeed = [...this.#feeds].find(
+      (each) => each.source === source && each.userName === user.name && each.isolationLevel === isolationLevel,
+    );
     const positions = new Map(starts.map(({ offset, partition }) => [partition, offset]));
-    const feed = runningFeed ?? { source, userName: user.name, stop: new AbortController(), readers: new Map() };
+    const feed = runningFeed ?? {
+      source,
+      userName: user.name,
+      isolationLevel,
+      stop: new AbortController(),
+      readers: new Map(),
+    };
     const queue = new RowQueue<SourceRecord>({ countMax: behindMax });
     feed.readers.set(queue, positions);
     onAbort(signal, () => {

@@ -367,7 +367,14 @@ export class KafkaSource implements Source {
     consumer: Consumer,
     admin: Admin,
   ): Promise<Offsets> {
-    return offsetsAt(place, partitions, consumer, (wanted) => this.#committed(wanted, consumer, admin));
+    const endOffsets = async () => {
+      if (this.#host.hasOldDefaults || this.#options.properties.has("isolation.level"))
+        return consumer.endOffsets(partitions);
+      // The last stable offset would omit the committed records that follow an open transaction.
+      await using uncommitted = new Consumer({ ...this.#consumerOptions(), isolationLevel: "read_uncommitted" });
+      return await uncommitted.endOffsets(partitions);
+    };
+    return offsetsAt(place, partitions, consumer, (wanted) => this.#committed(wanted, consumer, admin), endOffsets);
   }
 
   async #committed(

@@ -59,8 +59,24 @@ test("a deadline fires on a quiet topic that ends with an aborted record, and ha
   const byOrder = env.fromSource(kafkaSource(orders, { bootstrapServers }), watermarks).keyBy((order) => order);
   const unpaid = Pattern.begin<string>("ordered").notFollowedBy("paid").within(100);
   const reminders = CEP.pattern(byOrder, unpaid)
-    .select(({ ordered }) => ordered[0])
+    .select(({ ordered }) => ordered?.[0])
     .executeAndCollect();
   expect((await reminders.next()).value).toBe("committed");
   await reminders.return();
+});
+
+test("a bounded read waits for an open transaction, and has the records behind it", async () => {
+  await using env = StreamExecutionEnvironment.create();
+  await using plain = new Producer({ bootstrapServers });
+  await using producer = new Producer({ bootstrapServers, transactionalId: "slow" });
+  const rest = await producer.transaction(async (open) => {
+    await open.send({ topic: orders, partition: 0, value: "open" });
+    await plain.send({ topic: orders, partition: 0, value: "behind" });
+    const values = env.fromSource(kafkaSource(orders, { bootstrapServers, isBounded: true })).executeAndCollect();
+    expect((await values.next()).value).toBe("committed");
+    return values;
+  });
+  const read: string[] = [];
+  for await (const value of rest) read.push(value);
+  expect(read).toEqual(["open", "behind"]);
 });

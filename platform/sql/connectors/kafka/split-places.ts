@@ -1,5 +1,5 @@
 // Finds the offsets at which a source begins or ends to read its partitions.
-import type { Consumer, TopicPartitionInput } from "@blumfeld/client";
+import type { Consumer, PartitionOffset, TopicPartitionInput } from "@blumfeld/client";
 import { type Subtask, subtaskOf } from "../../operators/index.ts";
 import type { Place } from "./kafka-options.ts";
 
@@ -20,9 +20,10 @@ export async function offsetsAt(
   partitions: readonly TopicPartitionInput[],
   consumer: Consumer,
   committed: (partitions: readonly TopicPartitionInput[]) => Promise<Offsets>,
+  endOffsets: () => Promise<readonly PartitionOffset[]>,
 ): Promise<Offsets> {
   const ends = async (): Promise<Offsets> =>
-    new Map((await consumer.endOffsets(partitions)).map((found) => [splitName(found), found.offset]));
+    new Map((await endOffsets()).map((found) => [splitName(found), found.offset]));
   switch (place.at) {
     case "latest":
       return ends();
