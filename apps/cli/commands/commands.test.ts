@@ -143,3 +143,17 @@ test("a topic is cut at a place, after it was shown what would go", async () => 
   expect(JSON.parse(cut.out)).toMatchObject({ executed: true, offsets: 3, partitions: [{ from: 0, to: 3 }] });
   expect((await run("", "consume", "cut", "-e")).out).toBe("d\n");
 });
+
+test("repartition says when producers must switch, and adding partitions warns", async () => {
+  await blum("topic", "create", "wide", "-p", "2");
+  await runBlumWith({ environment: { BLUM_BOOTSTRAP: broker.bootstrap }, input: "a\nb\n" }, "produce", "wide");
+  expect((await blum("topic", "alter", "wide", "-p", "4")).error).toContain("Warning: Keys of wide move");
+  const words = ["topic", "repartition", "wide", "narrow", "-p", "1", "--quiet-seconds", "0"];
+  expect((await blum(...words, "--copy-late")).code).toBe(2);
+  expect(await blum(...words)).toMatchObject({
+    code: 0,
+    error: "2 records copied, about 0 left\n",
+    out: expect.stringContaining("Do not write to narrow yet"),
+  });
+  expect((await blum(...words, "--finish")).out).toContain("Start the producers on narrow now");
+});

@@ -44,9 +44,15 @@ export class Copier {
   /** `isShared`: producers have switched, so that their records may lie between those of the copy. */
   async copyTo(ends: Offsets, isShared = false): Promise<void> {
     // In a topic that has grown, a key's older records are in the partitions that existed first.
-    for (const count of this.context.entries.setup!.layout.counts.toReversed()) {
+    const { admin, entries, source } = this.context;
+    const { counts } = entries.setup!.layout;
+    const limits = [...ends];
+    // Their ends are looked up later, and include what lies behind an open transaction, for which the copy then waits.
+    for (const count of counts.slice(1))
+      limits.splice(0, count, ...(await topicOffsets(admin, { ...source, count }, "latest")));
+    for (const count of counts.toReversed()) {
       const to = this.progress.source.map((offset, partition) =>
-        partition < count ? Math.max(offset, ends[partition]!) : offset,
+        partition < count ? Math.max(offset, limits[partition]!) : offset,
       );
       await this.#copyRange(to, isShared);
     }

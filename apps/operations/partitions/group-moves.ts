@@ -35,6 +35,8 @@ export async function cutAtStoppedGroups(copier: Copier, ends: Offsets): Promise
   const total = ({ offsets }: Reader): number => sum(offsets, ({ offset }) => offset);
   const stopped = (await readersOf(admin, source.name))
     .filter(({ hasMembers, kind }) => !hasMembers && kind !== "share")
+    // A worker may have its real position in a database, and metadata may describe more than the offset does.
+    .filter(({ offsets }) => offsets.every(({ metadata }) => !metadata))
     .sort((left, right) => total(left) - total(right));
   for (const { groupId } of stopped) {
     const committed = await committedIn(copier, groupId, source);
@@ -54,8 +56,8 @@ export async function moveGroups(copier: Copier): Promise<GroupMove[]> {
 
 type Outcome = Omit<GroupMove, "groupId">;
 
-async function moveGroup(copier: Copier, { groupId, hasMembers, kind }: Reader): Promise<Outcome> {
-  const { admin, entries, source, target } = copier.context;
+async function moveGroup(copier: Copier, { groupId, hasMembers, kind, retryTopics }: Reader): Promise<Outcome> {
+  const { admin, client, entries, source, target } = copier.context;
   if (kind === "streams")
     return { state: "manual", nextStep: `its state is divided by partition: reset it, and let it read ${target.name}` };
   if (kind === "share") {
@@ -71,6 +73,11 @@ async function moveGroup(copier: Copier, { groupId, hasMembers, kind }: Reader):
   if (earlier !== undefined && areEqual(earlier.source, committed)) return moved;
   const cut = await cutAt(copier, groupId, committed);
   if ("state" in cut) return cut;
+  for (const topic of retryTopics) {
+    const from = (await committedIn(copier, groupId, topic)).map((offset) => Math.max(offset, 0));
+    const retry = await recordIn(client, { topic: topic.name, from, to: await topicOffsets(admin, topic, "latest") });
+    if (retry !== null) return { state: "waiting", nextStep: `let it handle the failed message at ${retry}` };
+  }
   if (hasMembers) return { state: "waiting", nextStep: "stop its members" };
   const present = await committedIn(copier, groupId, target);
   const isUnused = present.every((offset, partition) =>

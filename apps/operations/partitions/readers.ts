@@ -1,7 +1,8 @@
 // Finds the groups that read a topic.
 import type { Admin, GroupOffset, ListedGroup } from "@blumfeld/client";
-import { isCheckpointCommit, offsetCopiesTopic } from "@blumfeld/core/model";
+import { isCheckpointCommit, offsetCopiesTopic, redeliveryTopic } from "@blumfeld/core/model";
 import { hasInternalName } from "../streams/internal-topics.ts";
+import type { SizedTopic } from "./topic-offsets.ts";
 
 export interface Reader {
   readonly groupId: string;
@@ -11,6 +12,8 @@ export interface Reader {
   /** Its committed offsets in the topic. */
   readonly offsets: readonly GroupOffset[];
   readonly otherTopics: readonly string[];
+  /** The topics in which its failed messages of this topic wait for another attempt. */
+  readonly retryTopics: readonly SizedTopic[];
 }
 
 /** Plain workers have copies of their offsets too, and one group's name may begin with that of another. */
@@ -26,7 +29,14 @@ export async function readersOf(admin: Admin, topic: string): Promise<Reader[]> 
   for (const { groupId, state } of groups.filter(({ type }) => type === "share")) {
     const offsets = await admin.describeShareGroupOffsets(groupId);
     if (offsets.some((offset) => offset.topic === topic))
-      readers.push({ groupId, kind: "share", hasMembers: state !== "Empty", offsets: [], otherTopics: [] });
+      readers.push({
+        groupId,
+        kind: "share",
+        hasMembers: state !== "Empty",
+        offsets: [],
+        otherTopics: [],
+        retryTopics: [],
+      });
   }
   const others = groups.filter(({ type }) => type !== "share");
   const committed = await admin.listOffsetsOfGroups(others.map(({ groupId }) => groupId));
@@ -50,7 +60,12 @@ export async function readersOf(admin: Admin, topic: string): Promise<Reader[]> 
       kind: hasState ? "streams" : plainKind,
       hasMembers: type === "streams" ? state !== "Empty" : members.length > 0,
       offsets: offsets.filter((offset) => offset.topic === topic && offset.offset >= 0),
-      otherTopics: [...names].sort(),
+      otherTopics: [...names]
+        .filter((name) => !name.includes(`.${groupId}.retry-`) && name !== redeliveryTopic(groupId))
+        .sort(),
+      retryTopics: topics
+        .filter(({ name }) => name.startsWith(`${topic}.${groupId}.retry-`) || name === redeliveryTopic(groupId))
+        .map(({ name, partitions }) => ({ name, count: partitions })),
     });
   }
   return readers;

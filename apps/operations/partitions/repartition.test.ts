@@ -115,6 +115,19 @@ test("a copy that may have missed tombstones is refused", async () => {
   expect(await copy(client, { wallMs: () => 1000 })).toMatchObject({ recordCount: 40 });
 });
 
+test("a worker moves only at the end, and when its retries are done", async () => {
+  const { admin, client, read, write } = await startOrders(2);
+  await admin.createTopic({ name: "orders.bill.retry-1", partitions: 1 });
+  await Promise.all([write(), write("orders.bill.retry-1")]);
+  await admin.alterGroupOffsets("bill", [{ topic: "orders", partition: 0, offset: 1, metadata: "blumfeld-worker::" }]);
+  const move = async () => (await copy(client, { finish })).groups[0]!;
+  expect((await move()).nextStep).toContain("read to the end");
+  await read("orders", "bill");
+  expect((await move()).nextStep).toContain("orders.bill.retry-1");
+  await read("orders.bill.retry-1", "bill");
+  expect((await move()).state).toBe("moved");
+});
+
 test("FNV-1a is taken as a signed integer, and librdkafka spreads empty keys", () => {
   expect(partitioners.fnv1a(Buffer.from("foobar"), 1000)).toBe((2 ** 32 - 0xbf9cf968) % 1000);
   expect(partitioners.crc32(Buffer.alloc(0), 3)).toBeNull();

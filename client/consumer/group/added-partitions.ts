@@ -6,12 +6,13 @@ import { type GrowthMark, growthMarkText, parseGrowthMark } from "../../base/gro
 import { lookUpOffsets, offsetSpecs } from "../../base/offset-lookup.ts";
 import type { ClusterClient } from "../../connection/cluster-client.ts";
 import type { AssignedPartition } from "../assigned-partition.ts";
-import { type PartitionOffset, type PartitionSet, takeMessage } from "../partition-set.ts";
+import type { PartitionOffset, PartitionSet } from "../partition-set.ts";
 import { type CommittedOffset, fetchCommitted } from "./group-offsets.ts";
 
 /** How long producers may still use the old number of partitions: the default age of their metadata, and a minute. */
 const switchMsMax = 360_000;
 const checkIntervalMs = 250;
+const checksBeforeProbe = 40;
 const checksBeforeWarning = 240;
 
 export interface AddedPartitionsContext {
@@ -135,8 +136,9 @@ export class AddedPartitions {
       } else {
         const done = await this.#committed(end);
         if (done >= end.offset) return;
-        // A transaction commits the offset after its message, and so never passes the markers at a partition's end.
-        if (commits() === "transactional" && done === previous && done > nextMessageOffset)
+        // Transactions and some other clients commit the offset after a message, and never pass the markers behind it.
+        const mayBeAtMarker = commits() === "transactional" || checkCount > checksBeforeProbe;
+        if (mayBeAtMarker && done === previous && done > nextMessageOffset)
           nextMessageOffset = await this.#nextMessageOffset(end, done);
         if (nextMessageOffset >= end.offset) return;
         previous = done;
@@ -167,7 +169,7 @@ export class AddedPartitions {
       probe.fetcher.schedule();
       while (partition.position < end.offset) {
         await this.#context.cluster.context.deadlines.sleep(checkIntervalMs);
-        const message = probe.take(takeMessage);
+        const message = probe.take((ready, options) => ready.takeMessage(options));
         if (message !== null) return message.offset;
       }
       return end.offset;
