@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.*;
 import org.apache.kafka.clients.consumer.*;
 import org.apache.kafka.clients.producer.*;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.*;
 import org.apache.kafka.common.utils.Utils;
 
@@ -46,7 +47,14 @@ public class Orders {
             "metadata.max.age.ms", 1000,
             "isolation.level", "read_committed");
         var consumer = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer());
-        consumer.subscribe(List.of(topic));
+        consumer.subscribe(List.of(topic), new ConsumerRebalanceListener() {
+            public void onPartitionsAssigned(Collection<TopicPartition> partitions) {}
+
+            // Added partitions cause a rebalance, after which uncommitted records would come again.
+            public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
+                consumer.commitSync();
+            }
+        });
         members.put(group, consumer);
     }
 
