@@ -90,7 +90,8 @@ export class TransactionalRun {
       this.#decide(error, item, attempts, failed);
     const handlers = options.eachMessage === undefined ? { eachBatch: handle } : { eachMessage: handle };
     const { retry, signal } = options;
-    this.options = { ...handlers, onError, signal, retry, decideInTransaction: onError } as RunOptions;
+    const wrapped = { ...handlers, onError, signal, retry, decideInTransaction: onError };
+    this.options = wrapped as RunOptions;
   }
 
   /**

@@ -9,9 +9,9 @@ import { Outbox } from "./outbox.ts";
 /** Its transactions are lists of the statements' parameters. */
 const listing: Database<unknown[]> = {
   transaction: (work) => work([]),
-  async query(rows, _, values) {
-    rows.push(values);
-    return [];
+  async query(rows, text, values) {
+    if (values.length > 0) rows.push(values);
+    return text.includes("txid_current") ? [{ id: "7" }] : [];
   },
 };
 const outbox = new Outbox(listing, { recordBytesMax: 30 });
@@ -28,8 +28,8 @@ test("a row has the record's bytes", async () => {
   await outbox.send(rows, { topic: topic("t", cents), key: "k", value: 12, headers: { h: "v" }, timestamp: 0 });
   await outbox.send(rows, { topic: "t", key: "x".repeat(30) });
   expect(rows).toEqual([
-    ["t", btoa("k"), btoa("12"), `[["h","${btoa("v")}"]]`, "0"],
-    ["t", btoa("x".repeat(30)), null, "[]", null],
+    ["t", btoa("k"), btoa("12"), `[["h","${btoa("v")}"]]`, "0", "7"],
+    ["t", btoa("x".repeat(30)), null, "[]", null, "7"],
   ]);
 });
 

@@ -20,8 +20,10 @@ const readyMsDefault = 60_000;
 const readyCheckMs = 100;
 
 const insertion = `INSERT INTO public.blumfeld_outbox (topic, key, value, headers, timestamp_ms)
-  VALUES ($1, decode($2, 'base64'), decode($3, 'base64'), $4,
-    coalesce($5::bigint, floor(extract(epoch FROM clock_timestamp()) * 1000)::bigint))`;
+  SELECT $1, decode($2, 'base64'), decode($3, 'base64'), $4,
+    coalesce($5::bigint, floor(extract(epoch FROM clock_timestamp()) * 1000)::bigint)
+  WHERE txid_current()::text = $6 RETURNING 1`;
+const identification = "SELECT txid_current()::text AS id";
 const readiness = `SELECT 1 FROM pg_class AS outbox WHERE outbox.oid = to_regclass('public.blumfeld_outbox')
   AND NOT EXISTS (SELECT FROM pg_constraint WHERE conrelid = outbox.oid AND conname = 'relay_has_not_started')`;
 /** PostgreSQL's codes for a missing table and a violated constraint. */
@@ -58,9 +60,7 @@ export class Outbox<Transaction> {
   /** Adds a record of strings or bytes to the transaction. */
   send(transaction: Transaction, record: Omit<ProducerRecord, "partition">): Promise<void>;
   async send(transaction: Transaction, record: AnyRecord): Promise<void> {
-    const insert = (): Promise<void> => this.#insert(transaction, record);
-    // After a failure the waiting calls fail too, because they would run after the rollback, outside the transaction.
-    const inserted = this.#latest.get(transaction)?.then(insert) ?? insert();
+    const inserted = this.#insert(transaction, record, this.#latest.get(transaction));
     this.#latest.set(transaction, inserted);
     try {
       await inserted;
@@ -69,16 +69,22 @@ export class Outbox<Transaction> {
     }
   }
 
-  async #insert(transaction: Transaction, record: AnyRecord): Promise<void> {
+  async #insert(transaction: Transaction, record: AnyRecord, earlier: Promise<void> | undefined): Promise<void> {
+    // The transaction may end while this call waits, and its connection may then serve another one.
+    const [[current]] = await Promise.all([this.#database.query(transaction, identification, []), earlier]);
+    const { id } = current as { id: string };
     const preparing = isTyped(record) ? prepareTyped(record) : null;
     if (preparing !== null) await preparing;
     const columns = this.#columnsOf(isTyped(record) ? encodeTyped(record) : record);
-    try {
-      await this.#database.query(transaction, insertion, columns);
-    } catch (error) {
+    const rows = await this.#database.query(transaction, insertion, [...columns, id]).catch((error: unknown) => {
       if (!unreadyStates.includes(sqlStateOf(error) ?? "")) throw error;
       throw clientError("CLIENT_INVALID_OPTION", `${unready}; outbox.ready() waits for it`, error);
-    }
+    });
+    if (rows.length === 0)
+      throw clientError(
+        "CLIENT_INVALID_ARGUMENT",
+        `a record for topic ${columns[0]} was not sent, because its transaction is not open; await outbox.send() between BEGIN and COMMIT`,
+      );
   }
 
   #columnsOf(record: ProducerRecord): (string | null)[] {

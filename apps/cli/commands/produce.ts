@@ -12,7 +12,7 @@ import { type InputFlags, openInput } from "../records/record-input.ts";
 import { type SchemaInputFlags, withSchemas } from "../records/schema-input.ts";
 import { withRegistryAddress } from "../schema/registry-flags.ts";
 
-interface ProduceFlags extends PropertyFlags, InputFlags, SchemaInputFlags {
+interface ProduceFlags extends PropertyFlags, InputFlags, Omit<SchemaInputFlags, "input"> {
   readonly header?: readonly string[];
   readonly partition?: string;
   readonly compression?: string;

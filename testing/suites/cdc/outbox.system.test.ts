@@ -123,6 +123,11 @@ test("each committed order is charged once and in order, although the relay is k
     throw new Error("out of stock");
   });
   await expect(rolledBack).rejects.toThrow("out of stock");
+  const client = await pool.connect();
+  await client.query("BEGIN");
+  const overtaken = outbox.send(client, { topic: orders, value: { id: -2 } });
+  await client.query("ROLLBACK");
+  await expect(overtaken.finally(() => client.release())).rejects.toThrow("its transaction is not open");
   worker = await newWorker();
   await expect.poll(charged, patiently).toEqual(ids);
 
