@@ -103,8 +103,10 @@ test("a holder fails when another process has taken its lock", () => {
 
 test("a holder without the system's lock touches its file, and removes it only if it is still its own", async () => {
   vi.useFakeTimers();
-  const [kept, lost] = [join(root, "kept"), join(root, "lost")];
-  const [keptLock, lostLock] = [takeLock(kept)!, takeLock(lost)!];
+  const kept = join(root, "kept");
+  const lost = join(root, "lost");
+  const keptLock = takeLock(kept)!;
+  const lostLock = takeLock(lost)!;
   writeFileSync(lost, elsewhere);
   lostLock.release();
   utimesSync(kept, 1, 1);

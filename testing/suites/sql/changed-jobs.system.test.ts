@@ -97,28 +97,6 @@ test("a job is created, left alone, changed in place, and rebuilt into a new tab
   expect(await liveJobs("sales")).toMatchObject([{ restarts: 0, tables: [{ name: "sales" }, { name: "highest" }] }]);
 });
 
-test("the gateway ends a rebuild without its client, even after a restart", { timeout: 300_000 }, async () => {
-  await admin.createTopics(["fees", "lowest", "largest"].map((name) => ({ name, partitions: 1 })));
-  // The bad record keeps the new job from catching up until it is skipped.
-  await send("fees", "Linz,1", "Linz,much", "Linz,5");
-  expect(await planOf(scriptOf("fees", "lowest", "MIN(TRY_CAST(amount AS INT)) FROM fees"))).toBe("create");
-  const client = await GatewayClient.open({ url: gateway.url }, { "blumfeld.apply": "run" });
-  for (const text of scriptOf("fees", "largest", "MAX(CAST(amount AS INT)) FROM fees").split(";").slice(0, -1))
-    for await (const page of client.run(text)) void page;
-  await client.close();
-  await gateway.close();
-  gateway = await startGateway();
-  const rebuilding = async () => (await liveJobs("fees")).find((job) => job["is-rebuilding"]);
-  await expect.poll(async () => (await rebuilding())?.error, patiently).toContain("offset 1");
-  expect(await liveJobs("fees")).toHaveLength(2);
-  expect((await blum("", "skip", (await rebuilding())!.jid, "--yes")).code).toBe(0);
-  await expect.poll(() => liveJobs("fees"), patiently).toMatchObject([{ tables: [{}, { name: "largest" }] }]);
-  await expect.poll(() => rowsOf("largest"), patiently).toEqual(["Linz,5"]);
-  await gateway.close();
-  gateway = await startGateway();
-  expect(await liveJobs("fees")).toHaveLength(1);
-});
-
 test("a record at which a job fails is shown and skipped by a command, or by a setting", {
   timeout: 300_000,
 }, async () => {
@@ -153,4 +131,27 @@ test("the record that closes a window is not skipped for the window's error", { 
   const failing = [{ error: expect.stringMatching(/^the watermark after readings-0, offset 1/), notices: [] }];
   await expect.poll(() => liveJobs("readings"), patiently).toMatchObject(failing);
   expect((await blum("", "skip", "readings")).error).toContain("does not fail at a Kafka record");
+});
+
+// This test is the last, because its notice would make `blum sql jobs` exit with 1 in the others.
+test("the gateway ends a rebuild without its client, even after a restart", { timeout: 300_000 }, async () => {
+  await admin.createTopics(["fees", "lowest", "largest"].map((name) => ({ name, partitions: 1 })));
+  // The bad record keeps the new job from catching up until it is skipped.
+  await send("fees", "Linz,1", "Linz,much", "Linz,5");
+  expect(await planOf(scriptOf("fees", "lowest", "MIN(TRY_CAST(amount AS INT)) FROM fees"))).toBe("create");
+  const client = await GatewayClient.open({ url: gateway.url }, { "blumfeld.apply": "run" });
+  for (const text of scriptOf("fees", "largest", "MAX(CAST(amount AS INT)) FROM fees").split(";").slice(0, -1))
+    for await (const page of client.run(text)) void page;
+  await client.close();
+  await gateway.close();
+  gateway = await startGateway();
+  const rebuilding = async () => (await liveJobs("fees")).find((job) => job["is-rebuilding"]);
+  await expect.poll(async () => (await rebuilding())?.error, patiently).toContain("offset 1");
+  expect(await liveJobs("fees")).toHaveLength(2);
+  expect((await blum("", "skip", (await rebuilding())!.jid, "--yes")).code).toBe(0);
+  await expect.poll(() => liveJobs("fees"), patiently).toMatchObject([{ tables: [{}, { name: "largest" }] }]);
+  await expect.poll(() => rowsOf("largest"), patiently).toEqual(["Linz,5"]);
+  await gateway.close();
+  gateway = await startGateway();
+  expect(await liveJobs("fees")).toHaveLength(1);
 });
