@@ -1,10 +1,11 @@
 // A project: the YAML file of `blum plan` and `blum apply`, and the files that it names.
-import { readFileSync, statSync } from "node:fs";
+import { existsSync, readFileSync, statSync } from "node:fs";
 import { dirname, isAbsolute, join } from "node:path";
 import { decodeText } from "@blumfeld/core/base";
 import { type DesiredState, parseDesiredState } from "@blumfeld/operations/desired/desired-state";
 import type { ConnectionFlags } from "@blumfeld/terminal/connection/connection";
 import type { ServiceName } from "@blumfeld/terminal/connection/service-address";
+import { CliFailure } from "@blumfeld/terminal/failure";
 import type { CliIo } from "@blumfeld/terminal/io";
 
 export interface Project extends DesiredState {
@@ -25,6 +26,7 @@ export interface Planning {
 /** A folder stands for its `blum.yaml`. */
 export function readProject(path: string): Project {
   const file = statSync(path).isDirectory() ? join(path, "blum.yaml") : path;
+  if (!existsSync(file)) throw new CliFailure(`the folder ${path} has no blum.yaml`, "create it, or name the file");
   return { ...parseDesiredState(decodeText(readFileSync(file)), file), file };
 }
 
