@@ -47,7 +47,8 @@ describe("An INSERT of a script", () => {
   test("is matched by its QUERY_ID without a warning", async () => {
     const { plan } = await serverWith(named(0));
     expect(await plan(named(1))).toMatchObject([{ action: "replace", warnings: [] }]);
-    expect(await plan(insert(1))).toMatchObject([{ action: "create" }]);
+    await expect(plan(insert(1))).rejects.toThrow("an edit of Q that adds or removes a QUERY_ID");
+    expect(await plan(named(1).replace("'q'", "'other'"))).toMatchObject([{ action: "create" }]);
     await expect(plan(insert(0))).rejects.toThrow("its id cannot change");
     await expect(plan(named(1, "shop"))).rejects.toThrow("Q cannot continue with other sources");
     await expect(plan(named(0) + named(1))).rejects.toThrow("Two statements of the script have the QUERY_ID Q");
@@ -61,10 +62,17 @@ describe("An INSERT of a script", () => {
     ]);
     expect(await actions(insert(1) + insert(1, "shop"))).toEqual(["replace", "create"]);
     await expect(plan(named(0))).rejects.toThrow("its id cannot change");
-    for (const text of [insert(0, "shop"), named(1)])
+    for (const text of [insert(0, "shop"), named(1, "shop")])
       expect(await plan(text)).toMatchObject([
         { action: "create", warnings: [expect.stringContaining("keep inserting")] },
       ]);
+  });
+
+  test("is refused if it is edited and gets a QUERY_ID at once", async () => {
+    const { actions, plan } = await serverWith(insert(0));
+    await expect(plan(named(1))).rejects.toThrow("undo the change of QUERY_ID, or terminate the query first");
+    expect(await actions(named(1) + insert(0))).toEqual(["create", "unchanged"]);
+    expect(await actions(named(1) + insert(2))).toEqual(["create", "replace"]);
   });
 
   test("never replaces the query that defines its stream", async () => {

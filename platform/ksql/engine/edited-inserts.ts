@@ -26,13 +26,16 @@ const givenIdOf = ({ options }: Insert): string | undefined =>
 const standsFor = (statement: Insert, query: PersistentQuery): boolean =>
   givenIdOf(statement) === query.id || isSameStatement(statement, query.statement);
 
-/** Whether the statement may be an edited version of the query. With a QUERY_ID on either side, it is not. */
-function resembles(statement: Insert, { sources, statement: stored }: PersistentQuery): boolean {
-  const { from, joins } = statement.query;
-  const read = [from, ...joins.map(({ source }) => source)];
-  const hasId = [statement, parseStatement(stored) as Insert].some((each) => givenIdOf(each) !== undefined);
-  return !hasId && read.some(({ name }) => sources.includes(name));
-}
+const sharesSource = ({ query: { from, joins } }: Insert, { sources }: PersistentQuery): boolean =>
+  [from, ...joins.map(({ source }) => source)].some(({ name }) => sources.includes(name));
+
+/** How many of the two have a QUERY_ID. */
+const idCount = (statement: Insert, query: PersistentQuery): number =>
+  [statement, parseStatement(query.statement) as Insert].filter((each) => givenIdOf(each) !== undefined).length;
+
+/** Whether the statement may replace the query as its edited version. With a QUERY_ID on either side, it may not. */
+const resembles = (statement: Insert, query: PersistentQuery): boolean =>
+  idCount(statement, query) === 0 && sharesSource(statement, query);
 
 const insertsInto = (name: string, catalog: Catalog): PersistentQuery[] =>
   catalog.writersOf(name).filter((writer) => writer !== catalog.definingQueryOf(name));
@@ -62,16 +65,23 @@ export async function matchInsert(
     );
   const similar = unlisted.filter((query) => resembles(statement, query));
   const [old] = similar;
+  const added = script.filter((each) => each.name === name && !running.some((query) => standsFor(each, query)));
+  const remaining = unlisted.filter((query) => !added.some((each) => resembles(each, query)));
+  const doubled = remaining.filter((query) => idCount(statement, query) === 1 && sharesSource(statement, query));
+  if (old === undefined && doubled.length > 0)
+    throw refusal(
+      `This statement may be an edit of ${await queryList(doubled, environment)} that adds or removes a QUERY_ID, and ${name} would get the records of both. To replace the query, undo the change of QUERY_ID, or terminate the query first. To run both, keep both statements in one script.`,
+      at,
+    );
   const list = await queryList(old === undefined ? unlisted : similar, environment);
   if (old === undefined)
     return { warnings: [`These queries are not in the script, and keep inserting into ${name} too: ${list}.`] };
-  const added = script.filter((each) => each.name === name && !running.some((query) => standsFor(each, query)));
   if (similar.length > 1 || added.filter((each) => resembles(each, old)).length > 1)
     throw refusal(
       `It is not clear which statement replaces which of these queries into ${name}: ${list}. Keep them all in the script and edit one at a time, or give a new statement a QUERY_ID.`,
       at,
     );
-  const warning = `The query ${list} into ${name} is not in the script, so the statement with the same source replaces it. To run both, give the statement a QUERY_ID.`;
+  const warning = `The query ${list} into ${name} is not in the script, so the statement with the same source replaces it. To run both, keep both statements in one script.`;
   return { id: old.id, warnings: [warning] };
 }
 
