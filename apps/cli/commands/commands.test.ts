@@ -155,5 +155,7 @@ test("repartition says when producers must switch, and adding partitions warns",
     error: "2 records copied, about 0 left\n",
     out: expect.stringContaining("Do not write to narrow yet"),
   });
-  expect((await blum(...words, "--finish")).out).toContain("Start the producers on narrow now");
+  expect((await blum(...words, "--finish")).out).toMatch(
+    /ACLs and schemas are not copied.*read_committed.*Start the producers on narrow now/s,
+  );
 });

@@ -77,10 +77,14 @@ function resultText(source: string, target: string, result: Repartitioned): stri
       `Warning: ${partitioner} does not explain the old partition of ${counted(misplacedCount, "record")}. ` +
         "A key that was in several partitions has kept its order only within each of them.",
     );
+  lines.push(
+    `ACLs and schemas are not copied. Give ${target} those of ${source}.`,
+    `Read ${target} with isolation.level=read_committed, or the records of an interrupted copy appear twice.`,
+  );
   if (isFinished) lines.push(`Start the producers on ${target} now. Nothing may write to ${source} any more.`);
   else
     lines.push(
-      `Do not write to ${target} yet. Give it the permissions and schemas of ${source}.`,
+      `Do not write to ${target} yet.`,
       `To switch, stop the producers of ${source}, and run this command again with --finish.`,
     );
   for (const { groupId, nextStep, state } of groups)

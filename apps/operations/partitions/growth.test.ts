@@ -16,7 +16,7 @@ test("the plan names groups, joins, state and compacted keys", async () => {
     read("payments", "other"),
   ]);
   const patterns = [
-    /^Keys of orders move/,
+    /^Keys of orders move.*`blum topic repartition`/,
     /unless .*: bill, bill-sums\.$/,
     /bill joins orders with payments/,
     /state of bill-sums/,

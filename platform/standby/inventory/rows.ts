@@ -145,6 +145,14 @@ export const inventory: readonly InventoryRow[] = [
     topics: ["mm2-*.internal", "*.checkpoints.internal", "heartbeats"],
   },
   {
+    data: "the progress of [`blum topic repartition`](partitions.md#repartition)",
+    where: "`TARGET.repartitioning`",
+    format: own,
+    fate: "copied",
+    how: asTopics,
+    topics: ["*.repartitioning"],
+  },
+  {
     data: "the catalog's namespaces, its names of tables, and the key with which it signs readers' keys",
     where: "`_catalog`",
     format: own,
