@@ -165,7 +165,8 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
     offsets: readonly CommittedOffset[] | null = null,
     options: { readonly signal?: AbortSignal } = {},
   ): Promise<void> {
-    return this.#needGroup("commit").committer.commit(offsets ?? this.#processed(), { signal: options.signal });
+    const given = offsets?.filter((offset) => !this.#set.isRedelivered(offset));
+    return this.#needGroup("commit").committer.commit(given ?? this.#processed(), { signal: options.signal });
   }
 
   /** The same as `commit`, under its name in Kafka's Java client. */
@@ -460,7 +461,7 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
     this.#reading.checkFree("run");
     checkRunOptions(given);
     this.#set.commitMetadata = commitMetadataOf(given);
-    const options = withRedelivery(given, this.#group);
+    const options = withRedelivery(given, this.#group, this.#cluster, this.#set.redelivered);
     if (options.transaction !== undefined) await this.#runInTransactions(options);
     else if (options.database !== undefined) {
       const stored = new DatabaseRun(options, this.#options, this.#cluster, this.#set);

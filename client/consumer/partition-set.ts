@@ -10,6 +10,7 @@ import type { TopicPartitionInput } from "../base/records.ts";
 import { Wakers } from "../base/wakers.ts";
 import type { ClusterClient } from "../connection/cluster-client.ts";
 import { CorruptBatchError } from "../log/corrupt-batch.ts";
+import { isRedeliveredCommit, type Place } from "../retry/redelivery.ts";
 import { AssignedPartition } from "./assigned-partition.ts";
 import { Fetcher } from "./fetcher.ts";
 import type { CommittedOffset } from "./group/group-offsets.ts";
@@ -43,6 +44,8 @@ export const takeBatch: Take<MessageBatch> = (partition, options) => partition.t
 export class PartitionSet {
   /** The metadata of the offsets that the consumer chooses itself. It outlasts a run, because `close` commits last. */
   commitMetadata: string | null = null;
+  /** The original places of the replayed dead letters whose handlers are running. */
+  readonly redelivered = new Set<Place>();
   readonly fetcher: Fetcher;
   /** Set while a run keeps its positions elsewhere. It starts the partitions instead of the group's offsets. */
   starter: ((partition: AssignedPartition, startAsUsual: () => void) => void) | null = null;
@@ -302,5 +305,9 @@ export class PartitionSet {
     const questions = partitions.map(({ topic, partition }) => ({ topic, partition, timestamp }));
     const answers = await lookUpOffsets(this.#cluster, questions, { isReadCommitted, signal });
     return answers.map(({ topic, partition, offset }) => ({ topic, partition, offset }));
+  }
+
+  isRedelivered(commit: CommittedOffset): boolean {
+    return isRedeliveredCommit(commit, this.redelivered);
   }
 }

@@ -5,7 +5,7 @@ import { topicNameOf } from "../base/records.ts";
 import type { ClusterClient } from "../connection/cluster-client.ts";
 import { clientOptionsOf } from "../connection/options.ts";
 import { FailedMessages } from "../retry/failed-messages.ts";
-import { withOriginalPlaces } from "../retry/redelivery.ts";
+import { type Place, withOriginalPlaces } from "../retry/redelivery.ts";
 import type { GroupSession } from "./group/group-session.ts";
 import type { Message } from "./message.ts";
 import type { ConsumerOptions } from "./options.ts";
@@ -35,11 +35,18 @@ export function commitMetadataOf({ database, outputs, retry, transaction }: Work
 }
 
 /** Call this before anything else wraps the program's handler: only the program may see a message's original place. */
-export function withRedelivery<Options extends WorkerOptions>(options: Options, group: GroupSession | null): Options {
+export function withRedelivery<Options extends WorkerOptions>(
+  options: Options,
+  group: GroupSession | null,
+  cluster: ClusterClient,
+  running: Set<Place>,
+): Options {
   const { eachMessage, retry } = options;
   if (eachMessage === undefined || retry?.deadLetter === undefined || group?.topicNames == null) return options;
   const { groupId } = group.committer.metadata;
-  return { ...options, eachMessage: withOriginalPlaces(eachMessage, groupId, group.topicNames) };
+  const logger = retry.redelivery === true ? null : cluster.context.programLogger;
+  const redelivery = { groupId, sources: group.topicNames, running, logger };
+  return { ...options, eachMessage: withOriginalPlaces(eachMessage, redelivery) };
 }
 
 export function retriesContext(

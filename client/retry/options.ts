@@ -32,7 +32,10 @@ export interface RetryOptions extends ShareRetryOptions {
    * is lost.
    */
   readonly topics?: boolean;
-  /** False: the run does not read `GROUP-blumfeld-redelivery`, so its dead letters can only be replayed to all groups. */
+  /**
+   * False: the run does not read `GROUP-blumfeld-redelivery`, so its dead letters can only be replayed to all groups.
+   * True: the handler expects the old offsets of replayed messages, so reading one logs no warning.
+   */
   readonly redelivery?: boolean;
 }
 

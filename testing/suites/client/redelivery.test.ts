@@ -217,3 +217,26 @@ test("the neighbours of a refused letter are not sent twice", slow, async () => 
   expect(await replayDeadLetters({ ...options, to: () => "wide" })).toEqual({ sent: 1, skipped: 0 });
   expect(await values("wide")).toEqual(["0", "2", "1"]);
 });
+
+test.each([
+  ["unaware", {}, 1],
+  ["aware", { redelivery: true }, 0],
+])("an %s handler that commits a letter's offset does not move its group back", slow, async (topic, retry, count) => {
+  const deadLetter = `${topic}.dead`;
+  for (const value of ["a", "b"]) await producer.send({ topic, partition: 0, value });
+  await handle(member(topic, topic), 2, failing(deadLetter));
+  await replayDeadLetters({ ...client, deadLetter, failedGroup: topic });
+  const logger = lineLogger();
+  const warn = vi.spyOn(logger, "warn");
+  const consumer = member(topic, topic, { logger });
+  let committed: unknown;
+  await handle(consumer, 1, {
+    retry: { ...retry, deadLetter },
+    async eachMessage({ offset, partition }) {
+      await consumer.commit([{ topic, partition, offset: offset + 1 }]);
+      committed = await consumer.committed([{ topic, partition }]);
+    },
+  });
+  expect(committed).toMatchObject([{ offset: 2 }]);
+  expect(warn.mock.calls.filter(([, text]) => String(text).includes("original offset"))).toHaveLength(count);
+});
