@@ -1,15 +1,7 @@
 // Tests a process that cannot use the operating system's lock. It has to tell from the lock file alone whether another process holds the lock. This must also
 // work if the other process does use the operating system's lock.
-import {
-  appendFileSync,
-  existsSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  utimesSync,
-  writeFileSync,
-} from "node:fs";
+import { appendFileSync, existsSync, mkdtempSync, readFileSync, statSync, utimesSync, writeFileSync } from "node:fs";
+import { rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { useFileRules } from "@blumfeld/testing/support/file-rules.ts";
@@ -23,10 +15,11 @@ beforeEach(() => {
   vi.spyOn(Atomics, "wait").mockReturnValue("timed-out");
   root = mkdtempSync(join(tmpdir(), "blumfeld-lock-"));
 });
-afterEach(() => {
+afterEach(async () => {
   vi.useRealTimers();
   vi.restoreAllMocks();
-  rmSync(root, { recursive: true });
+  // A holder may still be reading its file, and Windows then keeps the folder.
+  await rm(root, { recursive: true, maxRetries: 10 });
 });
 
 const elsewhere = `${process.pid} 12345 another-boot/pid:[1]`;

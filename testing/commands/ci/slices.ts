@@ -23,7 +23,7 @@ export const furtherSlices: Readonly<Record<string, readonly Slice[]>> = {
     ["installs-tarballs", 240, check("installs --from tarballs")],
     ["installs-git", 300, check("installs --node 20 --node 22 --from git")],
   ],
-  wine: [["wine-tests", 360, check("machines wine-tests")]],
+  wine: [["wine-tests", 480, check("machines wine-tests")]],
   machines: [
     ["machines-arm64", 420, check("machines arm64")],
     ["machines-managers", 360, check("machines pnpm yarn bun")],
