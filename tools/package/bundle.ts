@@ -61,7 +61,8 @@ function commonOptions(root: string, wanted: PublishedPackage): BuildOptions {
     // Names stay, and lines stay short, for stack traces.
     minifyWhitespace: true,
     minifySyntax: true,
-    lineLimit: bundleOptions.lineLimit,
+    // Many packages repeat the client's code, so even line breaks count towards their size bound.
+    lineLimit: 400,
     // CommonJS has no import.meta. core/base/installed.ts reads it only in ES modules, so esbuild's warning is turned off.
     logOverride: { "empty-import-meta": "silent" },
     external,
