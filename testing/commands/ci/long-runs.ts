@@ -111,6 +111,7 @@ export const longRuns: readonly LongRun[] = [
     isAlone: true,
   },
   { name: "client", folders: ["client"], full: compat("client versions"), seconds: 180, isAlone: true },
+  { name: "repartition", folders: ["apps/operations/partitions"], full: compat("repartition"), seconds: 180 },
   { name: "kafkajs", folders: ["platform/kafkajs"], full: compat("kafkajs-programs"), seconds: 60 },
   {
     name: "deploy",
