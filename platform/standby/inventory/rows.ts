@@ -250,12 +250,12 @@ export const inventory: readonly InventoryRow[] = [
     files: ["DATA-secure/broker.pem"],
   },
   {
-    data: "[reserved space](durability.md#full-disks), locks and the services' last ports",
+    data: "[reserved space](durability.md#full-disks), locks and the services' last ports and paths",
     where: "`disk-reserve` and others in a data directory, `DATA-services`",
     format: "Blumfeld's; Apache Kafka ignores them",
     fate: "rebuilt",
     how: "at each start",
-    files: ["DATA/disk-reserve", "DATA*.lock", "DATA*/.gitignore", "DATA-services/*/*.port"],
+    files: ["DATA/disk-reserve", "DATA*.lock", "DATA*/.gitignore", "DATA-services/*/*.port", "DATA-services/*/paths"],
   },
   {
     data: "delegation tokens and their key",
@@ -287,6 +287,7 @@ export const inventory: readonly InventoryRow[] = [
       "DATA/log-inventory",
       "DATA/*-checkpoint.sealed",
       "DATA/node-*/server.properties",
+      "DATA/node-*/last-path",
       "DATA/node-1/balanced",
     ],
     records: recordTypes(

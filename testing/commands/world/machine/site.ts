@@ -89,8 +89,9 @@ export class Site {
       `catalog.warehouse=${this.warehouse}`,
     ].flatMap((setting) => ["--set", setting]);
     const place = ["--data", join(this.folder, "data"), "--listen", this.bootstrap];
-    // Faults and measurements aim at the processes of all services, so none may be dormant.
-    const words = ["start", "--secure", "--json", "--with", "all", "--eager-services", ...place, ...sets, ...options];
+    // Faults and measurements aim at the processes of all services, so none may be dormant. In release 0.4 none is.
+    const eager = awaitsUpgrade ? [] : ["--eager-services"];
+    const words = ["start", "--secure", "--json", "--with", "all", ...eager, ...place, ...sets, ...options];
     await this.untilStarted(serviceNames, () => {
       this.#command = this.#machine.launch(basename(this.folder), [blumFile, ...words]);
     });
