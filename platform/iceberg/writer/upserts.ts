@@ -107,6 +107,12 @@ export class Upserts {
     for await (const [key, former] of this.read(view, [...partial.keys()])) {
       const row = partial.get(key);
       assert(row !== undefined, "each key has one former row");
+      // The former row is from the newest snapshot, whose schema may be newer than that of this batch.
+      const relaxed = view.schema.fields.find(
+        ({ required }, at) => required && row[at] === unchanged && (former[at] ?? null) === null,
+      );
+      if (relaxed !== undefined)
+        throw new LakeUnavailable(`another writer has made the column ${relaxed.name} of ${view.use.name} optional`);
       this.#files.add(completed(row, former), key);
       partial.delete(key);
       if (this.#files.isFull) await this.#files.write();
