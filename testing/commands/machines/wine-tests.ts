@@ -26,7 +26,7 @@ function entryPoints(root: string): [name: string, file: string][] {
  * Wine 8 shows npm's links to the workspaces as folders, so every module would be loaded twice. This tells esbuild, tsx
  * and Vite where the links lead.
  */
-export function bypassLinks(root: string): void {
+function bypassLinks(root: string): void {
   const entries = entryPoints(root);
   const tsconfig = readJson(root, "tsconfig.json");
   for (const [name, file] of entries) tsconfig.compilerOptions.paths[name] = [file];
