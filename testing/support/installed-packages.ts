@@ -18,7 +18,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { cached, projectDir } from "../commands/compat/runner/cache.ts";
+import { cachedInClone, projectDir } from "../commands/compat/runner/cache.ts";
 import { mustRun } from "../commands/compat/runner/process.ts";
 import { briefRunFlags } from "./brief-runs.ts";
 
@@ -48,7 +48,7 @@ export async function developerProject(): Promise<string> {
 export async function developerInstallation(): Promise<string> {
   const hash = sourcesHash();
   const base = await installation(hash);
-  return cached("installed-packages-and-tools", hash, async (folder) => {
+  return cachedInClone("installed-packages-and-tools", hash, async (folder) => {
     copyTree(base, folder);
     const kafkajs = readdirSync(join(folder, tarballsFolder)).find((name) => name.startsWith("blumfeld-kafkajs-"));
     const others = [...developerTools.map(withLockedVersion), "@opentelemetry/api@1.9.0"];
@@ -67,7 +67,7 @@ function withLockedVersion(name: string): string {
 }
 
 function installation(hash: string): Promise<string> {
-  return cached("installed-packages", hash, async (folder) => {
+  return cachedInClone("installed-packages", hash, async (folder) => {
     const packed = join(folder, tarballsFolder);
     const pack = [...briefRunFlags, "--import", "tsx", "tools/package/main.ts", packed];
     await mustRun(process.execPath, pack, { cwd: projectDir });
