@@ -95,11 +95,17 @@ const startsOfFormat4 = [
   ...["backup", "restore", "standby", "notice", "team", "secret", "ksql rebuild"].map((name) => `command ${name}`),
   "script check",
 ];
+const startsOfFormat5 = [
+  ...["topic repartition", "topic replay", "verify", "resync"].map((name) => `command ${name}`),
+  "export @blumfeld/client Outbox.send:",
+  "service sql setting sql-gateway.group.id",
+];
 
 test.each([
   ...startsOfFormat2.map((start) => ["90a4e0ac", start]),
   ...startsOfFormat3.map((start) => ["d10b260e", start]),
   ...startsOfFormat4.map((start) => ["8dd1ecf7f", start]),
+  ...startsOfFormat5.map((start) => ["684ed252c", start]),
 ])("the release %s has a line `%s…`, whose loss is reported", (release, start) => {
   const lines = promised.get(`${release}.txt`)!;
   const line = lines.find((each) => each.startsWith(start));
