@@ -1,5 +1,5 @@
 // The version of all Blumfeld packages.
-export const version = "0.5.0";
+export const version = "0.6.0";
 
 /** Where `npm run package` writes a package. No registry has the packages, so advice to install one names this file. */
 export function tarballOf(packageName: string): string {

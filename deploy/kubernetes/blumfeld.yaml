@@ -96,7 +96,7 @@ spec:
                   matchLabels: { app: blumfeld }
       containers:
         - name: blumfeld
-          image: blumfeld:0.5.0
+          image: blumfeld:0.6.0
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
@@ -179,7 +179,7 @@ spec:
       securityContext: { runAsNonRoot: true, runAsUser: 10001, seccompProfile: { type: RuntimeDefault } }
       containers:
         - name: balancer
-          image: blumfeld:0.5.0
+          image: blumfeld:0.6.0
           env:
             - { name: BALANCER_BOOTSTRAP_SERVERS, value: "blumfeld:9092" }
             # It only plans until you write `full` here, or run `blum balancer set mode=full`.

@@ -70,7 +70,7 @@ export const version: string = server.version;
 
 /**
  * Tools such as OpenTelemetry's instrumentation read the version of the package that is installed as `kafkajs`, and
- * ignore one that they do not know. So it has a version of kafkajs 2 that grows with ours: 0.5.0 becomes 2.1005.0.
+ * ignore one that they do not know. So it has a version of kafkajs 2 that grows with ours: 0.6.0 becomes 2.1006.0.
  */
 function kafkajsVersion(): string {
   const [major, minor, patch] = version.split(".");

@@ -44,7 +44,7 @@ test.each([
   ["go", "kraft", "blumfeld"],
   ["python", "zookeeper", "blumfeld"],
   ["python", "kraft", kraftImage],
-  ["node", "zookeeper", "blumfeld:0.5.0"],
+  ["node", "zookeeper", "blumfeld:0.6.0"],
   ["node", "kraft", kraftImage],
 ] as const)("the module for %s, in the mode %s, starts %s", async (language, mode, image) => {
   using engine = new Engine();
@@ -53,7 +53,7 @@ test.each([
 });
 
 // This version mistakes its own line "Waiting for script..." for the end of the start, whatever the image is.
-test.each(["blumfeld:0.5.0", kraftImage])("version 12.2 of the module for Node starts %s", async (image) => {
+test.each(["blumfeld:0.6.0", kraftImage])("version 12.2 of the module for Node starts %s", async (image) => {
   using engine = new Engine();
   const address = await start(engine, [...programs.node, "newest", image]);
   await engine.containers[0]?.healthy();
