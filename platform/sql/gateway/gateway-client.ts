@@ -58,7 +58,7 @@ export interface GatewayClientOptions {
   /** The gateway's address, such as `http://localhost:8083`. */
   readonly url: string;
   readonly fetch?: HttpFetch | undefined;
-  /** Replaces the wait between two polls of an empty result. */
+  /** Replaces the wait between two polls of an empty result, and before a retry. */
   readonly sleep?: (ms: number) => Promise<void>;
 }
 
@@ -89,21 +89,33 @@ interface ResultAnswer {
 const requestMsMax = 60_000;
 const pollMsMin = 20;
 const pollMsMax = 500;
+/** A session outlasts a short overload, because its end would also end its query. Calls without one fail immediately. */
+const sessionRetriesMax = 3;
+const retrySecondsMax = 10;
+
+interface RequestOptions extends GatewayClientOptions {
+  /** How often a request is sent again if the gateway asks for that. Default: 0. */
+  readonly retriesMax?: number;
+}
+
+const pause = (options: GatewayClientOptions, ms: number): Promise<void> =>
+  options.sleep?.(ms) ?? sleep(systemTimers, ms);
 
 export class GatewayClient {
-  readonly #options: GatewayClientOptions;
+  readonly #options: RequestOptions;
   readonly #session: string;
 
-  private constructor(options: GatewayClientOptions, session: string) {
+  private constructor(options: RequestOptions, session: string) {
     this.#options = options;
     this.#session = session;
   }
 
   /** Opens a session on the gateway. `properties` are the session's settings, like those of SET. */
   static async open(
-    options: GatewayClientOptions,
+    given: GatewayClientOptions,
     properties: Readonly<Record<string, string>> = {},
   ): Promise<GatewayClient> {
+    const options = { ...given, retriesMax: sessionRetriesMax };
     const { versions } = (await findOut(options, "/api_versions")) as { readonly versions?: readonly string[] };
     if (versions?.includes("V2") !== true) {
       throw new GatewayFailure(
@@ -128,7 +140,6 @@ export class GatewayClient {
     const operation = `${this.#session}/operations/${operationHandle}`;
     try {
       let next: string | undefined = `${operation}/result/0?rowFormat=${rowFormat}`;
-      const wait = this.#options.sleep ?? ((ms: number) => sleep(systemTimers, ms));
       let emptyCount = 0;
       while (next !== undefined) {
         const response = await request(this.#options, "GET", next);
@@ -139,7 +150,7 @@ export class GatewayClient {
         if (result.resultType === "EOS") return;
         next = result.nextResultUri ?? next;
         emptyCount = rows.length > 0 ? 0 : emptyCount + 1;
-        if (rows.length === 0) await wait(backoffMs(pollMsMin, pollMsMax, emptyCount));
+        if (rows.length === 0) await pause(this.#options, backoffMs(pollMsMin, pollMsMax, emptyCount));
       }
     } finally {
       await call(this.#options, "DELETE", `${operation}/close`).catch(() => {});
@@ -226,7 +237,7 @@ function jsonRowsIn(text: string): GatewayPage["rows"] {
 }
 
 /** Asks for a path that the server may not have, because the user has named another server of Flink. The answer is then an empty object. */
-const findOut = (options: Pick<GatewayClientOptions, "fetch" | "url">, path: string): Promise<unknown> =>
+const findOut = (options: RequestOptions, path: string): Promise<unknown> =>
   call(options, "GET", path).catch((error: unknown) => {
     if (error instanceof GatewayFailure && error.status === 404) return {};
     throw error;
@@ -235,11 +246,12 @@ const findOut = (options: Pick<GatewayClientOptions, "fetch" | "url">, path: str
 const call = async (...args: Parameters<typeof request>): Promise<unknown> => (await request(...args)).json;
 
 async function request(
-  { fetch, url }: Pick<GatewayClientOptions, "fetch" | "url">,
+  options: RequestOptions,
   method: string,
   path: string,
   body?: unknown,
 ): Promise<{ readonly json: unknown; text(): string }> {
+  const { fetch, retriesMax = 0, url } = options;
   const address = url.replace(/\/+$/, "") + path;
   const headers: Record<string, string> = body === undefined ? {} : { "content-type": "application/json" };
   const sent = { method, headers, body: body === undefined ? null : JSON.stringify(body) };
@@ -249,6 +261,12 @@ async function request(
       "start one with `blum sql start`, or with `bin/sql-gateway.sh start` in Flink's folder, or name another with --gateway URL",
     );
   });
+  // With this header, the gateway has not carried out the request, for example because it could not check the login.
+  const retrySeconds = response.status === 503 ? Number(response.headers.get("retry-after")) : 0;
+  if (retriesMax > 0 && retrySeconds > 0 && retrySeconds <= retrySecondsMax) {
+    await pause(options, retrySeconds * 1000);
+    return request({ ...options, retriesMax: retriesMax - 1 }, method, path, body);
+  }
   const answer = response.json();
   if (answer === undefined)
     throw new GatewayFailure(`${url} does not respond like a SQL gateway: ${response.text().slice(0, 200)}`);
