@@ -6,14 +6,18 @@ import { javaRegExp } from "@blumfeld/core/java";
 import { systemTimers } from "@blumfeld/host/process";
 import type { Config, OwnerLogin, SourceConnector, SourceTask } from "../api/connector.ts";
 import type { SourceRecord } from "../api/record.ts";
+import { waitingText } from "../client/waiting.ts";
 import { readSettings } from "../runtime/base/worker-parts.ts";
 import { sinkConnectorSettings } from "../settings/connector-settings.ts";
 
 const samplesMax = 10;
 /** A trial holds each value several times, and the worker's other connectors share its memory. */
 const sampleValuesMax = 300_000;
-/** How long a source may take to read its first records. */
-const sampleMsMax = 10_000;
+/** How long a source that has nothing to read is asked for new records. */
+const quietMsMax = 10_000;
+/** How long a source may take for its first record while it is still connecting or reading. */
+const readingMsMax = 60_000;
+const readingCheckMs = 1000;
 /** How long a source that has returned fewer than `samplesMax` records is asked for more. */
 const moreMsMax = 1000;
 /** The wait after a poll without records. A source that returns immediately would otherwise keep the whole worker busy. */
@@ -66,15 +70,32 @@ function valuesIn(value: unknown): number {
   return 1 + sum(value instanceof Map ? [...value].flat() : Object.values(value), valuesIn);
 }
 
+/** Whether the task can tell when it has read everything, and has not said so yet. */
+const isStillReading = (task: SourceTask): boolean => task.completeUpToMs?.() === null;
+
 /** Polls the task for a while, and closes it. `ending` aborts the task's signal. */
 async function firstRecords(task: SourceTask, ending: AbortController): Promise<readonly SourceRecord[]> {
   const endAfter = (ms: number) => systemTimers.after(ms, () => ending.abort());
-  const timers = [endAfter(sampleMsMax)];
+  let problem: string | null = null;
+  // An empty result means that the other system has no records, so a source that is only slow must not get one.
+  const endUnlessReading = (waitedMs: number): void => {
+    if (!isReading) return ending.abort();
+    if (waitedMs < readingMsMax && notice?.startsWith(waitingText) !== true)
+      return void timers.push(systemTimers.after(readingCheckMs, () => endUnlessReading(waitedMs + readingCheckMs)));
+    const reason = notice ?? "The other system is slow or does not respond, so try again";
+    problem = `the source has read no record within ${waitedMs / 1000} s. ${reason}`;
+    ending.abort();
+  };
+  const timers = [systemTimers.after(quietMsMax, () => endUnlessReading(quietMsMax))];
+  let isReading = task.completeUpToMs !== undefined;
+  let notice: string | null = null;
   const records: SourceRecord[] = [];
   let valueCount = 0;
   try {
     while (records.length < samplesMax && !ending.signal.aborted) {
       const polled = (await task.poll()).filter(({ isOffsetOnly }) => isOffsetOnly !== true);
+      isReading = isStillReading(task);
+      notice = task.report?.().notice ?? null;
       if (polled.length === 0) await sleep(systemTimers, emptyPollMs, ending.signal);
       else timers.push(endAfter(moreMsMax));
       for (const record of polled.slice(0, samplesMax - records.length)) {
@@ -88,6 +109,7 @@ async function firstRecords(task: SourceTask, ending: AbortController): Promise<
           );
       }
     }
+    if (records.length === 0 && problem !== null) throw new Error(problem);
     return records;
   } finally {
     for (const timer of timers) timer.cancel();

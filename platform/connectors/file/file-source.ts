@@ -140,7 +140,11 @@ class FileSourceTask implements SourceTask {
       throw new Error(`a line of ${where} is longer than ${lineBytesMax} bytes; split it, or skip it by its offset`);
     }
     this.#file ??= await this.#open(lines.readPosition);
-    if (this.#file === null) return false;
+    if (this.#file === null) {
+      // A dry run need not wait for a file that does not exist yet.
+      if (this.#context.isDryRun === true) this.#endReadMs = Date.now();
+      return false;
+    }
     const name = this.#partition.filename;
     const beganMs = Date.now();
     if (name !== undefined && !(await this.#isSameFile(this.#file, lines.readPosition))) {
