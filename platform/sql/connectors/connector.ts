@@ -287,6 +287,8 @@ export interface Sink extends RowInput {
   readonly transaction: SinkTransaction | null;
   /** Closes the sink. Rows that came after the last call of `prepare` are lost. */
   close(): Promise<void>;
+  /** Frees the rows that would outlast `close`. It is called when the job has failed because the heap is full. */
+  discard?(): void;
 }
 
 /**

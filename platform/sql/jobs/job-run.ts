@@ -92,6 +92,7 @@ export class JobRun {
       sourceNumber: (place) => this.#checkpoints.sourceNumber(place),
       fail: (error) => this.fail(error),
       send: (to, message) => this.#others!.send(to, message),
+      results: this.#sinks.waiting,
       sinksRoom: () => this.#sinks.room(),
       checkpointEarly: () => this.#checkpointInTurn(),
       onEnoughRows: () => this.#others?.endSources(),

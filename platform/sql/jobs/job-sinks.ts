@@ -6,6 +6,7 @@ import { SqlError } from "../errors.ts";
 import type { RowInput } from "../operators/index.ts";
 import type { Checkpoint, Checkpoints } from "./checkpoints.ts";
 import type { PlannedSink } from "./runnable-plan.ts";
+import { WaitingResults } from "./waiting-results.ts";
 
 export class JobSinks {
   readonly #planned: readonly PlannedSink[];
@@ -25,6 +26,9 @@ export class JobSinks {
 
   /** How many rows each sink has got in this run. */
   readonly written: number[] = [];
+  readonly waiting = new WaitingResults(() => {
+    for (const sink of this.#sinks) sink.discard?.();
+  });
 
   /**
    * Opens the sinks and connects them with the query. If a failure has interrupted the last checkpoint, first finishes this checkpoint, or forgets it if its
@@ -81,7 +85,9 @@ export class JobSinks {
       });
       full.push(this.#rooms[number]!);
     }
-    return full.length === 0 ? null : Promise.all(full).then(() => {});
+    if (full.length > 0) return Promise.all(full).then(() => this.waiting.onRoom());
+    this.waiting.onRoom();
+    return null;
   }
 
   get hiddenFiles(): readonly string[] {
@@ -110,6 +116,8 @@ export class JobSinks {
       await checkpoints.settle(true);
     }
     await Promise.all(this.#sinks.map((sink) => sink.commit()));
+    // Nothing asks for room after the rows that timers cause.
+    if (this.#rooms.every((room) => room === null)) this.waiting.onRoom();
   }
 
   async close(): Promise<void> {
@@ -117,12 +125,13 @@ export class JobSinks {
   }
 
   #counted(sink: Sink, number: number): RowInput {
-    const { written } = this;
+    const { waiting, written } = this;
     written[number] = 0;
     return {
       onRow(kind, row) {
         written[number]!++;
         sink.onRow(kind, row);
+        waiting.onRow(row);
       },
       onWatermark: (time) => sink.onWatermark(time),
       onIdle: (isIdle) => sink.onIdle(isIdle),

@@ -1,12 +1,13 @@
 import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { systemHeap } from "@blumfeld/host/process";
+import { expect, test, vi } from "vitest";
 import { SqlEngine } from "../session/engine.ts";
 import { type HeapUser, SharedHeap } from "./state-limit.ts";
 
 /** A heap of 1,000 bytes, with jobs whose states have these sizes. */
-function heapWith(sizes: readonly number[]) {
+function heapWith(sizes: readonly number[], traits: readonly Pick<HeapUser, "isPassing" | "owner">[] = []) {
   const bytes = { other: 0, garbage: 0, collections: 0 };
   const usedBytes = (): number => bytes.other + bytes.garbage + users.reduce((sum, { size }) => sum + size, 0);
   const collect = (): void => void Object.assign(bytes, { garbage: 0, collections: bytes.collections + 1 });
@@ -15,11 +16,25 @@ function heapWith(sizes: readonly number[]) {
   const users = sizes.map((size, index): HeapUser & { size: number; dueBytes: number } => ({
     size,
     dueBytes: 0,
-    measureHeap: () => size,
+    ...traits[index],
+    measureHeap() {
+      return this.size;
+    },
     onHeapFull: () => void stopped.push(index),
   }));
   for (const user of users) heap.enter(user);
-  return { bytes, heap, stopped, users };
+  /** Adds bytes to a state one by one, each with `otherBytes` that no estimate shows. All jobs work meanwhile. */
+  const grow = (index: number, count: number, otherBytes = 0): void => {
+    for (let added = 0; added < count && !stopped.includes(index); added++) {
+      users[index]!.size++;
+      bytes.other += otherBytes;
+      checkAll();
+    }
+  };
+  const checkAll = (): void => {
+    for (const user of users) heap.check(user);
+  };
+  return { bytes, checkAll, grow, heap, stopped, users };
 }
 
 test("a full heap stops only the job with the largest state, whichever job grows", () => {
@@ -48,6 +63,86 @@ test("a job with hardly any state is not stopped for what the rest of the proces
   bytes.other = 900;
   heap.check(users[0]!);
   expect([stopped, bytes.collections]).toEqual([[], 0]);
+});
+
+test.each([7, 450])("a steady state of %i bytes survives a stopped job whose memory is freed late", (size) => {
+  const { bytes, checkAll, grow, heap, stopped, users } = heapWith([size, 0]);
+  grow(1, 1000);
+  bytes.other = 150;
+  checkAll();
+  heap.leave(users[1]!);
+  checkAll();
+  expect([stopped, bytes.collections]).toEqual([[1], 1]);
+});
+
+test.each([7, 550])("a steady state of %i bytes survives if something that is no job fills the heap", (size) => {
+  const { bytes, checkAll, stopped } = heapWith([size]);
+  for (; size + bytes.other < 990; bytes.other++) checkAll();
+  expect([stopped, bytes.collections]).toEqual([[], 0]);
+});
+
+test("in a heap that is full of other things, a job may build a small state, but not a large one", () => {
+  const { bytes, grow, stopped } = heapWith([0]);
+  bytes.other = 810;
+  grow(0, 20);
+  expect([stopped, bytes.collections]).toEqual([[], 1]);
+  grow(0, 10);
+  expect(stopped).toEqual([0]);
+});
+
+test("a job that holds much more than its estimate is stopped, and not a larger one", () => {
+  const { grow, stopped } = heapWith([200, 0]);
+  grow(1, 32, 19);
+  expect(stopped).toEqual([]);
+  grow(1, 1, 19);
+  expect(stopped).toEqual([1]);
+});
+
+test.each([
+  ["a query fails, and not the larger job of another user", true, 2],
+  ["a job gets the room of the user who has the most", false, 1],
+])("%s", (_name, isPassing, index) => {
+  const { grow, stopped } = heapWith([200, 300, 0], [{ owner: "a" }, { owner: "a" }, { owner: "b", isPassing }]);
+  grow(2, 310);
+  expect(stopped).toEqual([index]);
+});
+
+test("only a growing job waits for the memory of a stopped one", async () => {
+  const { grow, heap, stopped, users } = heapWith([100, 0, 0]);
+  grow(1, 1000);
+  grow(2, 60);
+  const rooms = users.map((user) => heap.room(user));
+  expect(rooms).toEqual([null, null, expect.any(Promise)]);
+  heap.leave(users[1]!);
+  await rooms[2];
+  expect([stopped, heap.room(users[2]!)]).toEqual([[1], null]);
+});
+
+test("a job that cannot wait for that memory is stopped before the heap overflows", () => {
+  const { grow, stopped } = heapWith([100, 0, 0]);
+  grow(1, 1000);
+  grow(2, 110);
+  expect(stopped).toEqual([1, 2]);
+});
+
+test("a cross join whose results fill the heap fails, and its rows are freed", async () => {
+  const engine = new SqlEngine();
+  const usedBytes = (): number => 10_000 * (engine.jobs.all()[0]?.status.written[0] ?? 0);
+  using _max = vi.spyOn(systemHeap, "bytesMax", "get").mockReturnValue(32 * 2 ** 20);
+  using _used = vi.spyOn(systemHeap, "usedBytes").mockImplementation(usedBytes);
+  using _old = vi.spyOn(systemHeap, "oldBytes").mockImplementation(usedBytes);
+  using _collect = vi.spyOn(systemHeap, "collect").mockReturnValue();
+  try {
+    const runner = engine.openRunner(new Map([["execution.runtime-mode", "batch"]]));
+    await runner.execute("CREATE TABLE t (n INT) WITH ('connector' = 'datagen', 'number-of-rows' = '80')");
+    const query = await runner.execute("SELECT a.n, b.n, REPEAT('x', 10000) FROM t a CROSS JOIN t b");
+    await expect(engine.jobs.all()[0]!.done).rejects.toThrow(
+      "more result rows at once than fit into the heap of 32 MB",
+    );
+    await expect(query.take(1, 0)).rejects.toThrow("more result rows");
+  } finally {
+    await engine.close();
+  }
 });
 
 /** Runs a query on 2,000 rows with a text of this length. */

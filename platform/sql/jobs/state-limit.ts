@@ -1,22 +1,23 @@
-// Keeps the states of jobs from overflowing the heap that they share, which would end the whole process. The heap is
-// measured, so what the rest of the process needs counts too. The estimates of the jobs only decide which one must stop.
+// Keeps jobs from overflowing the heap that they share, which would end the whole process. The heap is measured, so what
+// the rest of the process needs counts too. The growth of the jobs' estimates decides whether one must stop, and which.
 import { type Heap, systemHeap } from "@blumfeld/host/process";
+import { causeAmong, type HeapShare, suspectAmong } from "./heap-blame.ts";
 
 export const recordsLimitSetting = "blumfeld.state.records.max";
 export const bytesLimitSetting = "blumfeld.state.bytes.max";
 
-/** The state of a running job, as the heap sees it. */
-export interface HeapUser {
-  /** The user whose job it is, if jobs have owners. */
-  readonly owner?: string | null;
+/** A running job, as the heap sees it. */
+export interface HeapUser extends Partial<Pick<HeapShare, "isPassing" | "owner">> {
   /** The bytes that the state will soon ask for at once. */
   readonly dueBytes: number;
-  /** Estimates the bytes that the state takes in the heap. */
+  /** Estimates the bytes that the job's state and its waiting results take in the heap. */
   measureHeap(): number;
   /** Fails the job. */
   onHeapFull(): void;
 }
 
+/** The growth of the jobs counts from the moment at which the heap passes this share. */
+const watchedShare = 0.6;
 /**
  * If this share of the heap is used, its garbage is collected to see what is left. V8 gives up if several of its own
  * collections in a row leave more than this, and take most of the time.
@@ -26,56 +27,116 @@ const collectedShare = 0.8;
 const fullShare = 0.74;
 /** At this share, a job cannot wait for the memory of another one that is ending. */
 const lastShare = 0.9;
-/**
- * A smaller state is not what has filled the heap, and stopping its job would not help. The share is low, because an
- * estimate cannot see that a string keeps a longer one alive from which it was cut.
- */
-const guiltyShareMin = 0.005;
+/** Jobs that have together grown by this share have filled the heap. */
+const causeShareMin = 0.05;
+/** A smaller state has not filled the heap, however wrong its estimate is. */
+const suspectShareMin = 0.005;
+/** A suspect is stopped if it still grows while a full heap gains this share. */
+const proofShare = 0.02;
+/** While a stopped job still has its memory, another one may grow by this share before it has to wait. */
+const unpausedShareMax = 0.01;
 
 export class SharedHeap {
   readonly heap: Heap;
-  readonly #users = new Set<HeapUser>();
+  /** The running users, each with the size from which its growth counts. */
+  readonly #users = new Map<HeapUser, number>();
   /** The users that were stopped, but still have their memory. */
   readonly #ending = new Set<HeapUser>();
+  readonly #onEnded: (() => void)[] = [];
+  #wasBelowWatched = false;
+  /** What a collection has left in the full heap; null if the heap has had room since. */
+  #fullBytes: number | null = null;
 
   constructor(heap: Heap) {
     this.heap = heap;
   }
 
   enter(user: HeapUser): void {
-    this.#users.add(user);
+    this.#users.set(user, 0);
   }
 
   /** Call this when nothing needs the user's state any more. */
   leave(user: HeapUser): void {
     this.#users.delete(user);
     this.#ending.delete(user);
+    if (this.#ending.size === 0) for (const wake of this.#onEnded.splice(0)) wake();
   }
 
-  /** If the heap is full, stops the largest job of the owner whose jobs have the most state. `growing` has just added to its state. */
+  /**
+   * Returns a promise if the user must wait for the memory of a stopped job before it reads more rows. Otherwise its
+   * survival would depend on how fast that job closes its connections.
+   */
+  room(user: HeapUser): Promise<void> | null {
+    const bytesBefore = this.#ending.size === 0 ? undefined : this.#users.get(user);
+    if (bytesBefore === undefined) return null;
+    if (user.measureHeap() - bytesBefore <= unpausedShareMax * this.heap.bytesMax) return null;
+    return new Promise((resolve) => this.#onEnded.push(resolve));
+  }
+
+  /** If jobs have filled the heap, stops one of them. `growing` has just added to what it holds. */
   check(growing: HeapUser): void {
+    if (!this.#users.has(growing)) return;
+    this.#observe();
     const { heap } = this;
-    const isAbove = (share: number): boolean => {
-      // What is due comes on top of a heap that may be almost full for a moment.
-      const bytesMax = Math.min(share * heap.bytesMax, (share + 1 - lastShare) * heap.bytesMax - growing.dueBytes);
-      return heap.usedBytes() > bytesMax && heap.oldBytes() > bytesMax;
-    };
+    // What is due comes on top of a heap that may be almost full for a moment.
+    const dueShare = Math.max(0, growing.dueBytes / heap.bytesMax - (1 - lastShare));
     const isWaiting = this.#ending.size > 0;
-    if (this.#ending.has(growing) || !isAbove(isWaiting ? lastShare : collectedShare)) return;
-    const sizes = (isWaiting ? [growing] : [...this.#users]).map((user) => ({ user, bytes: user.measureHeap() }));
-    const ofOwners = new Map<HeapUser["owner"], number>();
-    for (const { bytes, user } of sizes) ofOwners.set(user.owner, (ofOwners.get(user.owner) ?? 0) + bytes);
-    const ownersBytes = ({ user }: (typeof sizes)[number]): number => ofOwners.get(user.owner) ?? 0;
-    const [largest] = sizes.sort((one, other) => ownersBytes(other) - ownersBytes(one) || other.bytes - one.bytes);
-    if (
-      largest === undefined ||
-      (largest.user.owner == null ? largest.bytes : ownersBytes(largest)) < guiltyShareMin * heap.bytesMax
-    )
-      return;
+    if (!this.#isAbove((isWaiting ? lastShare : collectedShare) - dueShare)) return;
+    const shares = (isWaiting ? [growing] : [...this.#users.keys()]).map((user) =>
+      this.#shareOf(user, user === growing && dueShare > 0 ? user.dueBytes : 0),
+    );
+    const cause = causeAmong(shares, causeShareMin * heap.bytesMax);
+    if (cause !== undefined) {
+      heap.collect();
+      if (this.#isAbove((isWaiting ? collectedShare : fullShare) - dueShare)) this.#stop(cause.user);
+    } else if (!isWaiting) {
+      const suspect = suspectAmong(shares, suspectShareMin * heap.bytesMax);
+      if (suspect !== undefined) this.#examine(suspect.user);
+    }
+  }
+
+  /** Something that is no job may have filled the heap, so a suspect is stopped only if the two go on growing together. */
+  #examine(suspect: HeapUser): void {
+    const { heap } = this;
+    const share = this.#fullBytes === null ? fullShare : this.#fullBytes / heap.bytesMax + proofShare;
+    if (!this.#isAbove(share)) return;
     heap.collect();
-    if (!isAbove(isWaiting ? collectedShare : fullShare)) return;
-    this.#ending.add(largest.user);
-    largest.user.onHeapFull();
+    if (!this.#isAbove(fullShare)) return;
+    if (this.#fullBytes !== null && this.#isAbove(share)) return this.#stop(suspect);
+    this.#fullBytes ??= heap.oldBytes();
+    this.#noteSizes();
+  }
+
+  #stop(user: HeapUser): void {
+    this.#users.delete(user);
+    this.#ending.add(user);
+    // V8 may keep the job's objects for a while even after it has left. The others only answer for what they add now.
+    this.#fullBytes = this.heap.oldBytes();
+    this.#noteSizes();
+    user.onHeapFull();
+  }
+
+  #observe(): void {
+    const isBelowWatched = !this.#isAbove(watchedShare);
+    if (this.#wasBelowWatched && !isBelowWatched) this.#noteSizes();
+    this.#wasBelowWatched = isBelowWatched;
+    if (this.#fullBytes !== null && !this.#isAbove(fullShare)) this.#fullBytes = null;
+  }
+
+  #noteSizes(): void {
+    for (const user of this.#users.keys()) this.#users.set(user, user.measureHeap());
+  }
+
+  #shareOf(user: HeapUser, dueBytes: number): HeapShare & { readonly user: HeapUser } {
+    const { isPassing = false, owner = null } = user;
+    const bytes = user.measureHeap();
+    const bytesBefore = Math.min(bytes, this.#users.get(user) ?? 0);
+    return { user, owner, isPassing, bytes, grownBytes: bytes - bytesBefore + dueBytes };
+  }
+
+  #isAbove(share: number): boolean {
+    const bytesMax = share * this.heap.bytesMax;
+    return this.heap.usedBytes() > bytesMax && this.heap.oldBytes() > bytesMax;
   }
 }
 

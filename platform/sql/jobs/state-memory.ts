@@ -4,6 +4,7 @@ import { mebibyte } from "@blumfeld/core/base";
 import { SqlError } from "../errors.ts";
 import { Match, type RowOperator, type StateGauge } from "../operators/index.ts";
 import { bytesLimitSetting, type HeapUser, recordsLimitSetting, type SharedHeap } from "./state-limit.ts";
+import type { WaitingResults } from "./waiting-results.ts";
 
 /**
  * A job whose state is on disk keeps some of the state's records in memory too. If there are more than this, or if they
@@ -14,6 +15,8 @@ const heapShareInUse = 0.3;
 
 export interface StateMemoryOptions {
   readonly operators: readonly RowOperator[];
+  readonly results?: WaitingResults | undefined;
+  readonly isPassing: boolean;
   readonly isOnDisk: boolean;
   /** How many records the operators may have in memory. Default: any number. */
   readonly recordsMax?: number | undefined;
@@ -57,6 +60,7 @@ export class StateMemory implements HeapUser {
       throwIfFailed();
     };
     for (const gauge of this.#gauges) gauge.watcher = watcher;
+    if (this.#options.results !== undefined) this.#options.results.watcher = watcher;
     for (const pattern of this.#patterns)
       pattern.limitHeldRows(this.#recordsMax, () => {
         this.check();
@@ -70,6 +74,11 @@ export class StateMemory implements HeapUser {
     this.#options.heap.leave(this);
   }
 
+  /** Returns a promise if the job must wait for room in the heap before it reads more rows. */
+  room(): Promise<void> | null {
+    return this.#options.heap.room(this);
+  }
+
   /** Whether the job should take a checkpoint before its time, so that records can leave the memory. */
   get needsCheckpoint(): boolean {
     return this.isOnDisk && this.#use > this.#checkpointAt;
@@ -77,6 +86,10 @@ export class StateMemory implements HeapUser {
 
   get owner(): string | null {
     return this.#options.owner ?? null;
+  }
+
+  get isPassing(): boolean {
+    return this.#options.isPassing;
   }
 
   get dueBytes(): number {
@@ -110,15 +123,20 @@ export class StateMemory implements HeapUser {
   measureHeap(): number {
     this.#hasGrown = false;
     for (const gauge of this.#gauges) gauge.measure();
-    return this.#heapBytes;
+    return this.#heapBytes + (this.#options.results?.heapBytes ?? 0);
   }
 
   onHeapFull(): void {
-    const size = sizeText(this.#options.heap.heap.bytesMax);
-    this.#fail(
-      `the heap of ${size}, which limits ${bytesLimitSetting} for all jobs together, is almost full`,
-      "enlarge the heap with NODE_OPTIONS=--max-old-space-size=MEGABYTES",
-    );
+    const { heap, results } = this.#options;
+    const size = sizeText(heap.heap.bytesMax);
+    const remedy = "enlarge the heap with NODE_OPTIONS=--max-old-space-size=MEGABYTES";
+    if (results !== undefined && results.heapBytes > this.#heapBytes)
+      this.#failure ??= new SqlError(
+        "plan",
+        `The query makes more result rows at once than fit into the heap of ${size}, which all jobs share. Make its joins more selective, or ${remedy}.`,
+      );
+    this.#fail(`the heap of ${size}, which limits ${bytesLimitSetting} for all jobs together, is almost full`, remedy);
+    results?.discard();
   }
 
   #fail(limit: string, remedy = "allow more"): void {

@@ -13,6 +13,7 @@ import { type AwaitedSplit, SourceFeed } from "./source-feed.ts";
 import { type SharedHeap, threadHeap } from "./state-limit.ts";
 import { StateMemory } from "./state-memory.ts";
 import { sliceMs, TimeSlice } from "./time-slice.ts";
+import type { WaitingResults } from "./waiting-results.ts";
 
 export interface SubtaskSettings {
   /** Whether the operators keep their rows until the end of the input, as in batch mode. The only checkpoint is then the one at the end. Default: false. */
@@ -57,6 +58,8 @@ export interface SubtaskOwner {
   send(to: number, message: ExchangeMessage): void;
   /** Returns null if all sinks take more rows now, otherwise a promise that resolves when they do. Missing: the subtask has no sinks. */
   sinksRoom?(): Promise<void> | null;
+  /** Missing: the subtask has no sinks. */
+  readonly results?: WaitingResults;
   /** Takes a checkpoint before its time, so that records can leave the memory. Does not reject: a failure ends the run. */
   checkpointEarly?(): Promise<void>;
   /** Called when a query in batch mode needs no more rows. */
@@ -102,7 +105,9 @@ export class SubtaskRun {
     // Batch mode has no checkpoints while the query runs. Records leave the memory only after a checkpoint, so in batch mode they all stay in it.
     this.memory = new StateMemory({
       operators: plan.operators,
+      results: owner.results,
       owner: options.owner,
+      isPassing: isBatch === true || plan.sinks.some(({ open, table }) => table === null && open === undefined),
       isOnDisk: isStateOnDisk === true && isBatch !== true,
       recordsMax: stateRecordsMax,
       bytesMax: stateBytesMax,
@@ -286,6 +291,8 @@ export class SubtaskRun {
     signal.throwIfAborted();
     await this.#roomInSinks(this.#owner.sinksRoom?.() ?? null);
     while (plan.divided?.exchanges.hasRoom === false) await this.#acknowledgement();
+    const heapRoom = this.memory.room();
+    if (heapRoom !== null) await unlessAborted(heapRoom, signal);
     if (clock.monotonicMs() >= this.#memoryCheckAtMs) {
       await this.#freeMemory();
       this.#memoryCheckAtMs = clock.monotonicMs() + sliceMs;

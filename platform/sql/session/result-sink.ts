@@ -17,10 +17,13 @@ export class ResultSink implements Sink {
   /** The size of each of the changes. */
   #sizes: number[] = [];
   #waitingBytes = 0;
+  #isDiscarded = false;
   #onChange: (() => void) | null = null;
   #onRoom: (() => void) | null = null;
 
   onRow(kind: RowKind, row: Row): void {
+    // The client must not get rows that follow a gap.
+    if (this.#isDiscarded) return;
     const bytes = writtenBytesOf(row);
     // A row may name one large value many times.
     if (bytes > waitingBytesMax) spendOnValue(bytes);
@@ -50,6 +53,13 @@ export class ResultSink implements Sink {
 
   commit(): Promise<void> {
     return Promise.resolve();
+  }
+
+  discard(): void {
+    this.#changes = [];
+    this.#sizes = [];
+    this.#waitingBytes = 0;
+    this.#isDiscarded = true;
   }
 
   close(): Promise<void> {

@@ -1,5 +1,5 @@
-// The process in which the states of two jobs outgrow the heap, one after the other, beside a job with a small state.
-// It prints how each job has fared.
+// The process in which the states of three jobs and the results of a query outgrow the heap, one after the other, beside
+// a job with a small state. It prints how each job has fared.
 import { SqlEngine } from "@blumfeld/sql";
 
 const engine = new SqlEngine();
@@ -14,10 +14,16 @@ for (const statement of [
 for (const query of [
   "SELECT n, MAX(UPPER(REPEAT('x', 2000) || CAST(n AS STRING))) FROM fast GROUP BY n",
   "SELECT COUNT(DISTINCT n), '' FROM fast",
+  // Each short string keeps a long one alive, which no estimate shows.
+  "SELECT n, MAX(SUBSTRING(UPPER(REPEAT('x', 8000) || CAST(n AS STRING)), 7980)) FROM fast GROUP BY n",
 ]) {
   await runner.execute(`INSERT INTO nowhere ${query}`);
   await Promise.allSettled([engine.jobs.all().at(-1)!.done]);
 }
+await runner.execute("CREATE TABLE small (n INT) WITH ('connector' = 'datagen', 'number-of-rows' = '3000')");
+await runner.execute("SET 'execution.runtime-mode' = 'batch'");
+await runner.execute("SELECT * FROM small a CROSS JOIN small b");
+await Promise.allSettled([engine.jobs.all().at(-1)!.done]);
 const jobs = engine.jobs.all().map(({ status: { error, restarts, state } }) => ({ state, restarts, error }));
 process.stdout.write(JSON.stringify(jobs));
 await engine.close();

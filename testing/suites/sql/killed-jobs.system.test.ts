@@ -34,14 +34,20 @@ const statementsFor = (bootstrap: string, settings: readonly string[]): readonly
   "INSERT INTO totals SELECT city, COUNT(*) FROM orders GROUP BY city",
 ];
 
-test("jobs whose states outgrow the heap fail, and another job goes on", { timeout: 180_000 }, async () => {
+test("jobs whose states outgrow the heap fail, and another job goes on", { timeout: 360_000 }, async () => {
   const { stdout } = await promisify(execFile)(process.execPath, ["--max-old-space-size=96", bundles.file(fullHeap)]);
   const failed = {
     state: "FAILED",
     restarts: 0,
     error: expect.stringMatching(/heap of 96 MB.*table\.exec\.state\.ttl/),
   };
-  expect(JSON.parse(stdout)).toEqual([{ state: "RUNNING", restarts: 0, error: null }, failed, failed]);
+  expect(JSON.parse(stdout)).toEqual([
+    { state: "RUNNING", restarts: 0, error: null },
+    failed,
+    failed,
+    failed,
+    { ...failed, error: expect.stringMatching(/more result rows.*heap of 96 MB/) },
+  ]);
 });
 
 test.each([

@@ -30,7 +30,15 @@ function lab(cpuMsMax = 2_000, within = runWithinTime) {
       spendSteps(1_000);
     }
   };
-  return { budget, machine, steps };
+  /** Runs a piece that fills the empty heap after its first 1,000 steps, and then does `work`. */
+  const runFilling = (heapBytes: number, work: () => void): void =>
+    budget.run(() => {
+      machine.heapBytes = 0;
+      spendSteps(1_000);
+      machine.heapBytes = heapBytes;
+      work();
+    });
+  return { budget, machine, runFilling, steps };
 }
 
 test("work fails for its CPU time, but not for the time in which the process waits for a core", () => {
@@ -84,12 +92,11 @@ test("large values count together, and work cannot ignore the refusal", () => {
 });
 
 test("a full heap fails a large piece, but garbage does not, and a small piece is never blamed", () => {
-  const { budget, machine, steps } = lab();
+  const { budget, machine, runFilling, steps } = lab();
   machine.garbageBytes = 2 ** 28;
   budget.run(steps(100, 0, 0));
-  machine.heapBytes = 0.8 * 2 ** 28;
-  budget.run(steps(10, 0, 0));
-  expect(() => budget.run(steps(100, 0, 0))).toThrow("heap of 256 MB");
+  runFilling(0.8 * 2 ** 28, steps(10, 0, 0));
+  expect(() => runFilling(0.8 * 2 ** 28, steps(100, 0, 0))).toThrow("heap of 256 MB");
 });
 
 test("the pauses for pieces of 100 ms or more add up", () => {
@@ -126,10 +133,10 @@ test("a value may be as large as the budget", () => {
 });
 
 test("garbage is collected at 76 % of the heap, and then less than 70 % may remain, the new value included", () => {
-  const { budget, machine } = lab();
+  const { machine, runFilling } = lab();
   const valueAt = (share: number, garbageBytes: number, bytes: number) => () => {
-    Object.assign(machine, { heapBytes: share * 2 ** 28 - 2_000, garbageBytes });
-    budget.run(() => spendOnValue(bytes));
+    machine.garbageBytes = garbageBytes;
+    runFilling(share * 2 ** 28 - 2_000, () => spendOnValue(bytes));
   };
   expect(valueAt(0.76, 0, 1_999)).not.toThrow();
   expect(valueAt(0.76, 0, 2_000)).toThrow("heap of 256 MB");
@@ -138,9 +145,21 @@ test("garbage is collected at 76 % of the heap, and then less than 70 % may rema
 });
 
 test("a piece is blamed for a full heap from its 50,000th step on", () => {
-  const { budget, machine } = lab();
-  machine.heapBytes = 2 ** 28;
+  const { runFilling } = lab();
   spendSteps(1_000);
-  budget.run(() => spendSteps(49_999));
-  expect(() => budget.run(() => spendSteps(50_000))).toThrow("heap of 256 MB");
+  runFilling(2 ** 28, () => spendSteps(48_999));
+  expect(() => runFilling(2 ** 28, () => spendSteps(49_000))).toThrow("heap of 256 MB");
+});
+
+test("in a heap that others have filled, a piece fails only if it adds 2 %", () => {
+  const { budget, machine, steps } = lab();
+  const adding = (share: number) => () =>
+    budget.run(() => {
+      machine.heapBytes = 0.8 * 2 ** 28;
+      spendOnValue(2_000);
+      machine.heapBytes += share * 2 ** 28;
+      steps(100, 0, 0)();
+    });
+  expect(adding(0.019)).not.toThrow();
+  expect(adding(0.021)).toThrow("heap of 256 MB");
 });

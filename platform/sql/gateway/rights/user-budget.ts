@@ -26,6 +26,8 @@ const planning = { stepsMin: 1_000_000, stepsPerCharacter: 100 };
 const wallClockFactor = 5;
 /** A piece that has taken fewer steps, and has made no large value, is not what has filled the heap. */
 const guiltyStepsMin = 50_000;
+/** Nor is a piece that has added less than this share of the heap. */
+const guiltyShareMin = 0.02;
 /** Below the shares at which jobs are stopped for their state, so that the piece fails and not the job of another user. */
 const heapShares = { collected: 0.76, full: 0.7 };
 
@@ -85,6 +87,8 @@ class Piece implements WorkMeter {
   readonly #stepsMax: number;
   #steps = 0;
   #valueBytes = 0;
+  /** The least that the heap has held at a check of this piece. What it holds beyond that, the piece has added. */
+  #heapBytesMin: number | null = null;
   /** The process's CPU time when the piece was first checked. Most pieces never are, and so need not ask for it. */
   #firstCpuMs: number | null = null;
 
@@ -103,6 +107,7 @@ class Piece implements WorkMeter {
         ),
       );
     this.#checkTime();
+    this.#heapBytesMin ??= this.#parts.heap.oldBytes();
     if (this.#steps >= guiltyStepsMin) this.#checkHeap(0);
   }
 
@@ -128,15 +133,23 @@ class Piece implements WorkMeter {
 
   #checkHeap(dueBytes: number): void {
     const { heap } = this.#parts;
-    if (heap.usedBytes() + dueBytes < heapShares.collected * heap.bytesMax) return;
+    if (!this.#hasFilled(heapShares.collected, dueBytes)) return;
     heap.collect();
-    if (heap.usedBytes() + dueBytes < heapShares.full * heap.bytesMax) return;
+    if (!this.#hasFilled(heapShares.full, dueBytes)) return;
     const megabytes = Math.round(heap.bytesMax / 2 ** 20);
     this.#fail(
       exceeded(
         `The statement makes more rows or values than fit into the gateway's heap of ${megabytes} MB, which all users share. Make it more selective, or ask an administrator for a larger heap (NODE_OPTIONS=--max-old-space-size).`,
       ),
     );
+  }
+
+  #hasFilled(share: number, dueBytes: number): boolean {
+    const { heap } = this.#parts;
+    const usedBytes = heap.usedBytes();
+    this.#heapBytesMin = Math.min(this.#heapBytesMin ?? heap.oldBytes(), usedBytes);
+    if (usedBytes + dueBytes < share * heap.bytesMax) return false;
+    return heap.oldBytes() + dueBytes - this.#heapBytesMin >= guiltyShareMin * heap.bytesMax;
   }
 
   #fail(error: SqlError): never {
