@@ -57,7 +57,8 @@ export function bytes(): Serde<Uint8Array> {
 
 /**
  * JSON. Without `check`, nothing checks at run time that a record's value has the type `Value`. `check` is a Standard
- * Schema, such as one of Zod, or a function that gets the parsed value and returns it or throws. It also runs on writes.
+ * Schema, such as one of Zod, or a function that gets the parsed value and returns it or throws.
+ * A schema also checks writes. A function runs only on reads, because it may ask what only a reader can know.
  */
 export function json<Value>(check?: StandardSchema<Value> | ((parsed: unknown) => Value)): Serde<Value> {
   const parse = (text: string): Value => {
@@ -66,12 +67,13 @@ export function json<Value>(check?: StandardSchema<Value> | ((parsed: unknown) =
     // The schemas of some libraries are functions too.
     return "~standard" in check ? validated(check, parsed) : check(parsed);
   };
+  const checksWrites = check !== undefined && "~standard" in check;
   return {
     name: "json",
     serialize(value) {
       const text = JSON.stringify(value) ?? refuse("JSON", value);
-      // The check gets what a reader will get, where NaN has become null and a Date a string.
-      if (check !== undefined) parse(text);
+      // The schema gets what a reader will get, where NaN has become null and a Date a string.
+      if (checksWrites) parse(text);
       return text;
     },
     deserialize: (value) => parse(withoutByteOrderMark(value.toString("utf8"))),
