@@ -89,10 +89,7 @@ test.each<[Case, string]>([
   expect(await outcomeOf({ source: days(30), ...given })).toEqual([given.dead, expect.stringContaining(warning)]);
 });
 
-test.each(["compact", "compact,delete"])("a topic with cleanup.policy=%s is refused", async (policy) => {
-  await expect(outcomeOf({ dead: { "cleanup.policy": policy } })).rejects.toMatchObject({
-    code: "INVALID_CONFIG",
-    retriable: false,
-    message: expect.stringMatching(/dead is compacted.*cleanup.policy=delete/),
-  });
+test.each(["compact", "compact,delete"])("a topic with cleanup.policy=%s is used, with a warning", async (policy) => {
+  const dead = { "cleanup.policy": policy };
+  expect(await outcomeOf({ dead })).toEqual([dead, expect.stringMatching(/dead is compacted.*cleanup.policy=delete/)]);
 });

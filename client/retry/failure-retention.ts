@@ -31,14 +31,6 @@ interface Retention {
   readonly isCompactionDefault: boolean;
 }
 
-class CompactedTopicError extends KafkaError {
-  constructor(topic: string) {
-    const nextStep = `Name another topic, or run: blum topic alter ${topic} --set cleanup.policy=delete --set retention.ms=-1`;
-    const message = `topic ${topic} is compacted, so it would lose failed records that have the same key. ${nextStep}`;
-    super({ code: "INVALID_CONFIG", message, retriable: false, nextStep });
-  }
-}
-
 /** Kafka's default of seven days, for brokers that do not tell theirs. */
 const usualRetentionMs = 604_800_000;
 const unitsMs: Readonly<Record<string, number>> = {
@@ -49,16 +41,15 @@ const unitsMs: Readonly<Record<string, number>> = {
 
 /**
  * Gives a topic for failed records the retention of its sources. A missing topic is created only if the cluster's
- * default may be too short. A `retention.ms` that was set on the topic is never changed. If it is too short, or if the
- * brokers refuse a request, this logs a warning: the failed records still have to be written.
- * Rejects with INVALID_CONFIG if the topic is compacted.
+ * default may be too short. A `retention.ms` that was set on the topic is never changed. If it is too short, if the
+ * topic is compacted, or if the brokers refuse a request, this logs a warning: the failed records still have to be written.
  */
 export async function retainFailedRecords(admin: TopicAdmin, options: FailureRetention): Promise<void> {
   const { logger, sources, topic } = options;
   try {
     await lengthenRetention(admin, options);
   } catch (error) {
-    if (!(error instanceof KafkaError) || error instanceof CompactedTopicError) throw error;
+    if (!(error instanceof KafkaError)) throw error;
     logger.warn(
       { topic: topic.name, error: error.message },
       `${topic.name} may delete failed records earlier than ${sources.join(", ")} would; compare their retention.ms, or grant DescribeConfigs on these topics and AlterConfigs on ${topic.name}`,
@@ -79,7 +70,11 @@ async function lengthenRetention(admin: TopicAdmin, options: FailureRetention): 
     return described.flatMap((each) => retentionOf(each) ?? []);
   };
   let [own] = await describe([name]);
-  if (own?.isCompacted) throw new CompactedTopicError(name);
+  if (own?.isCompacted) {
+    const repair = `blum topic alter ${name} --set cleanup.policy=delete --set retention.ms=-1`;
+    const cost = "keeps only the last failed record of each key, and refuses those without a key";
+    logger.warn({ topic: name }, `${name} is compacted, so it ${cost}; to keep all, run: ${repair}`);
+  }
   const ofSources = await describe(sources);
   const neededMs = Math.max(retentionMsMin, ...ofSources.map(({ ms }) => ms));
   const value = Number.isFinite(neededMs) ? String(neededMs) : "-1";
