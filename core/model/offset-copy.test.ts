@@ -16,11 +16,16 @@ test("a date from a clock that was ahead does not show that a rest was short", (
   expect(mayHaveExpired(copy, 1e12 - 30_000, 60_000)).toBe(true);
 });
 
-test("an offset may have expired after half the retention, or if its date or the retention is unknown", () => {
+test("an offset may have expired after half the retention, or if its date is unknown", () => {
   const undated = { topicId: "a", offset: 1 };
   const copy = { ...undated, committedMs: 1000 };
   expect([700, 701, 1299, 1300].map((nowMs) => mayHaveExpired(copy, nowMs, 600))).toEqual([true, false, false, true]);
-  expect([mayHaveExpired(undated, 1000, 600), mayHaveExpired(copy, 1000, null)]).toEqual([true, true]);
+  expect(mayHaveExpired(undated, 1000, 600)).toBe(true);
+});
+
+test("if the retention is unknown, a deletion counts for twelve hours", () => {
+  const copy = { topicId: "a", offset: 1, committedMs: 0 };
+  expect([43_199_999, 43_200_000].map((nowMs) => mayHaveExpired(copy, nowMs, null))).toEqual([false, true]);
 });
 
 test.each([

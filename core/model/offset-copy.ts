@@ -21,14 +21,20 @@ export function needsNewDate({ committedMs }: { readonly committedMs?: number | 
 export const offsetCopiesTopic = (applicationId: string): string => `${applicationId}-blumfeld-offsets-changelog`;
 
 /**
+ * Stands for a retention that the cluster does not tell. It is short, so that an expiry is not taken for a deletion. Half
+ * of it is still more than the age of a copy whose work has just stopped.
+ */
+const assumedRetentionMs = 4 * offsetCopyAgeMsMax;
+
+/**
  * Whether the brokers may have let the copy's offset expire. If they cannot have, a user has deleted it in order to
  * begin again. Half the retention counts as enough, because the brokers have clocks of their own.
  */
 export function mayHaveExpired({ committedMs }: OffsetCopy, nowMs: number, retentionMs: number | null): boolean {
-  if (committedMs === undefined || retentionMs === null) return true;
+  if (committedMs === undefined) return true;
   // Work that ended while its clock was ahead could not correct the date, so its rest may have any length.
   if (committedMs - nowMs >= offsetCopyAgeMsMax) return true;
-  return Math.abs(nowMs - committedMs) >= retentionMs / 2;
+  return Math.abs(nowMs - committedMs) >= (retentionMs ?? assumedRetentionMs) / 2;
 }
 
 /** The calls of the client's `Admin` that `offsetsRetentionMs` needs. */

@@ -13,6 +13,6 @@ export async function offsetCopyWarnings(
     .filter(({ error }) => error === null)
     .map(
       ({ name }) =>
-        `Warning: the topic ${name} has copies of the offsets. An application with state, or one that has rested for days, may continue at them. To make it begin again, set the offsets instead of deleting them, or use blum streams reset for a Streams application.\n`,
+        `Warning: the topic ${name} has copies of the offsets. An application that has rested for long may continue at them; set its offsets to make it begin again. One that begins again keeps its state, so sums count their input twice; blum streams reset deletes the state too.\n`,
     );
 }

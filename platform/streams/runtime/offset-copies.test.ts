@@ -115,7 +115,8 @@ test("an application that is ahead of its input's copy fails, unless its handler
 });
 
 test.each([
-  [["state"], false, 0, committed, "the state already has"],
+  [["state"], false, 0, null, "sums count it twice"],
+  [["state"], false, halfWeekMs, committed, "have expired"],
   [["state"], true, 0, null, "were deleted, so the tasks begin"],
   [[], false, 0, null, "were deleted, so the tasks begin"],
   [[], true, halfWeekMs, committed, "have expired"],

@@ -31,7 +31,7 @@ type RestoreOffsets = "always" | "expired" | "never";
 export interface OffsetCopiesOptions {
   readonly applicationId: string;
   readonly lostInputHandler?: StreamsOptions["lostInputHandler"];
-  /** Undefined: a deletion of the offsets counts, unless input would be added to the state twice. */
+  /** Undefined means "expired". */
   readonly restores: RestoreOffsets | undefined;
   /** The changelog topics of the application's stores. */
   readonly changelogs: readonly string[];
@@ -118,12 +118,13 @@ export class OffsetCopies {
     const { metadata, offset } = copy;
     const fields = { ...alert, ...input, offset };
     const isDeleted = !mayHaveExpired(copy, clock.wallMs(), await offsetsRetentionMs(admin));
-    const mayBeginAnew = restores === undefined ? changelogs.length === 0 || beginsAtEnd : restores === "expired";
-    if (isDeleted && mayBeginAnew) {
-      logger.warn(fields, "the group's offsets were deleted, so the tasks begin where their offset reset policy says");
+    if (isDeleted && restores !== "always") {
+      const text = "the group's offsets were deleted, so the tasks begin where their offset reset policy says";
+      const cost = `; the state already has that input, so sums count it twice. To begin without the state, use blum streams reset, or rebuild the query`;
+      logger.warn(fields, changelogs.length === 0 || beginsAtEnd ? text : text + cost);
       return null;
     }
-    const cause = isDeleted ? "were deleted, but the state already has that input" : "have expired or were deleted";
+    const cause = isDeleted ? 'were deleted, but restoreOffsets is "always"' : "have expired or were deleted";
     logger.warn(
       fields,
       `the group's offsets ${cause}, so the tasks continue at the copies in ${this.#topic.name}; to begin again, use blum streams reset, or set the group's offsets`,
