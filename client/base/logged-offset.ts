@@ -1,4 +1,4 @@
-// A redelivered message warns when a handler reads its offset. The client's own errors and traces read it silently.
+// A worker notices when its handler reads an offset. The client's own errors and traces read it silently.
 
 export const loggedOffsetKey = Symbol.for("blumfeld.loggedOffset");
 

@@ -11,6 +11,7 @@ import {
   type RecordProblem,
   type TimestampType,
 } from "@blumfeld/core/model";
+import { loggedOffset } from "../base/logged-offset.ts";
 import { CorruptBatchError } from "../log/corrupt-batch.ts";
 import { BatchColumns } from "./batch-columns.ts";
 
@@ -140,8 +141,8 @@ export class Message {
 
   /** For logs: the message's topic, partition, offset and sizes, never its content. */
   toJSON(): object {
-    const { keyLength, offset, partition, timestamp, topic, valueLength } = this;
-    return { topic, partition, offset, timestamp, keyLength, valueLength };
+    const { keyLength, partition, timestamp, topic, valueLength } = this;
+    return { topic, partition, offset: loggedOffset(this), timestamp, keyLength, valueLength };
   }
 
   /** What `console.log` shows. */

@@ -10,6 +10,7 @@ import type { TopicPartitionInput } from "../base/records.ts";
 import { Wakers } from "../base/wakers.ts";
 import type { ClusterClient } from "../connection/cluster-client.ts";
 import { CorruptBatchError } from "../log/corrupt-batch.ts";
+import { OffsetWatch } from "../retry/offset-watch.ts";
 import { isRedeliveredCommit, type Place } from "../retry/redelivery.ts";
 import { AssignedPartition } from "./assigned-partition.ts";
 import { Fetcher } from "./fetcher.ts";
@@ -48,6 +49,7 @@ export class PartitionSet {
   readonly redelivered = new Set<Place>();
   /** Whether the program has called `seek`, as one does that keeps its own positions. */
   hasSought = false;
+  readonly offsetWatch = new OffsetWatch();
   readonly fetcher: Fetcher;
   /** Set while a run keeps its positions elsewhere. It starts the partitions instead of the group's offsets. */
   starter: ((partition: AssignedPartition, startAsUsual: () => void) => void) | null = null;

@@ -22,6 +22,8 @@ export interface RetriesContext {
   /** Makes a topic without a committed offset start at its beginning, whatever `autoOffsetReset` says. */
   readFromBeginning(topic: string): void;
   isSubscribed(): boolean;
+  /** Whether the program has called `seek`, or its handler has read an offset. */
+  usesOffsets(): boolean;
   readonly isAutoCommitted: boolean;
   isClosing(): boolean;
 }
@@ -85,8 +87,8 @@ export class RunRetries {
       await this.#failed.warnOfUnreadLetters();
       return [];
     }
-    const isWanted = this.options.retry?.redelivery !== false;
-    const topic = await this.#failed.openRedelivery(sources, isWanted);
+    const chosen = this.options.retry?.redelivery;
+    const topic = await this.#failed.openRedelivery(sources, () => chosen ?? !this.#host.usesOffsets());
     if (topic === null) return [];
     this.#host.readFromBeginning(topic);
     return [topic];

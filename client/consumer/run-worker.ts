@@ -51,10 +51,15 @@ export function withRedelivery<Options extends WorkerOptions>(
     sources: group.topicNames,
     running: partitions.redelivered,
     hasSought: () => partitions.hasSought,
+    offsetWatch: partitions.offsetWatch,
     isWanted,
     logger: cluster.context.programLogger,
   };
-  return { ...options, eachMessage: withOriginalPlaces(eachMessage, redelivery) };
+  return {
+    ...options,
+    retry: { ...retry, redelivery: isWanted },
+    eachMessage: withOriginalPlaces(eachMessage, redelivery),
+  };
 }
 
 export function retriesContext(
@@ -71,6 +76,7 @@ export function retriesContext(
     addTopics: (names) => group.addTopics(names),
     readFromBeginning: (topic) => void partitions.fetcher.topicsFromBeginning.add(topic),
     isSubscribed: () => group.isSubscribed,
+    usesOffsets: () => partitions.hasSought || partitions.offsetWatch.isRead,
     isAutoCommitted: given.autoCommit !== false,
   };
 }

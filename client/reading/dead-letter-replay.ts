@@ -186,7 +186,8 @@ async function recordOf(
   const redelivery = await targets.redeliveryOf(letter);
   if (redelivery !== null) await targets.checkIsCurrent(topic, group, origin.topic);
   else if (topic === origin.topic) await targets.checkIsCurrent(topic, null);
-  if (redelivery !== null) return { topic: redelivery, key, value, headers: redeliveryHeaders(message, topic) };
+  if (redelivery !== null)
+    return { topic: redelivery, key, value, headers: redeliveryHeaders(message, topic, targets.isGroupChosen) };
   const others = await targets.furtherReaders(topic, group);
   if (others.length > 0) onOtherGroups?.(topic, others);
   return { topic, key, value, headers: ownHeaders(message).filter(([name]) => !name.startsWith(connectPrefix)) };

@@ -35,6 +35,10 @@ export class ReplayTargets {
     this.#audience = audience;
   }
 
+  get isGroupChosen(): boolean {
+    return this.#audience === "group";
+  }
+
   /** The topic that only the letter's group reads; null if the letter goes to all groups. */
   async redeliveryOf(letter: DeadLetter): Promise<string | null> {
     if (this.#audience === "topic" || (this.#audience === "auto" && letter.redeliveryTopic === null)) return null;

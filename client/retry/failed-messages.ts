@@ -60,8 +60,7 @@ export class FailedMessages {
   readonly #logger: Logger;
   readonly #sizeRefusals = new WeakMap<Message, number>();
   readonly #producers: CopyProducers;
-  #redelivery: { readonly topic: string; readonly sources: readonly string[]; readonly isWanted: boolean } | null =
-    null;
+  #redelivery: { readonly topic: string; readonly sources: readonly string[]; isWanted(): boolean } | null = null;
 
   constructor(options: ClientOptions, retry: ResolvedRetry, groupId: string, wallMs: () => number) {
     this.#options = options;
@@ -126,11 +125,11 @@ export class FailedMessages {
    * Creates the topic through which dead letters return to this group alone. Null if the group has to do without it.
    * A run that does not want it reads it only to return waiting letters to the dead-letter topic.
    */
-  async openRedelivery(sources: readonly string[], isWanted: boolean): Promise<string | null> {
+  async openRedelivery(sources: readonly string[], isWanted: () => boolean): Promise<string | null> {
     const topic = redeliveryTopic(this.#groupId);
     const admin = new Admin(this.#options);
     try {
-      if (!isWanted && !(await hasUnreadLetters(admin, this.#groupId))) return null;
+      if (!isWanted() && !(await hasUnreadLetters(admin, this.#groupId))) return null;
       const wanted = { topic: { name: topic, partitions: 1 }, sources, logger: this.#logger };
       const reason = (await prepareFailureTopic(admin, wanted))?.message ?? (await readRefusal(admin, topic));
       if (reason === null) this.#redelivery = { topic, sources, isWanted };
@@ -291,7 +290,7 @@ export class FailedMessages {
       if (!this.#retained.has(pair)) this.#retained.set(pair, this.#retain(topic, source));
       await this.#retained.get(pair);
     }
-    const isRedeliverable = this.#redelivery?.isWanted === true;
+    const isRedeliverable = this.#redelivery?.isWanted() === true;
     const headers = failureHeaders(message, { ...failure, groupId: this.#groupId, isRedeliverable });
     const record = { topic, key: message.key, value: message.value, headers };
     if (await write?.(record)) return;

@@ -22,7 +22,7 @@ const names = {
   stack: `${prefix}exception.stacktrace`,
   /** When the record may be handled again, in milliseconds since 1970. Only records in retry topics have this header. */
   dueMs: `${prefix}retry.due`,
-  /** "true" if the consumer that failed reads its group's redelivery topic. */
+  /** "true" if the consumer that failed wants the letter through its group's redelivery topic. */
   redelivery: `${prefix}redelivery`,
 } as const;
 export const failureHeaderNames = names;
@@ -64,9 +64,13 @@ export function ownHeaders(message: Message): (readonly [string, Bytes])[] {
   return message.headers.filter(({ key }) => !key.startsWith(prefix)).map(({ key, value }) => [key, value] as const);
 }
 
-/** The headers of a dead letter that returns to its group: its own, and those that say where it comes from. */
-export function redeliveryHeaders(letter: Message, topic: string): (readonly [string, Bytes])[] {
+/**
+ * The headers of a dead letter that returns to its group: its own, and those that say where it comes from. Unless a user
+ * has chosen that way, it keeps the header that has asked for it, so that its worker can take the wish back.
+ */
+export function redeliveryHeaders(letter: Message, topic: string, isChosen: boolean): (readonly [string, Bytes])[] {
   const kept: string[] = [names.topic, names.partition, names.offset, names.group, originalTimestampHeader];
+  if (!isChosen) kept.push(names.redelivery);
   const headers = letter.headers.filter(({ key }) => !key.startsWith(prefix) || kept.includes(key));
   return headers.map(({ key, value }) => [key, key === names.topic ? topic : value] as const);
 }

@@ -34,7 +34,7 @@ export interface RetryOptions extends ShareRetryOptions {
   readonly topics?: boolean;
   /**
    * False: the run's dead letters can only be replayed to all groups. True: the handler expects the old offsets of
-   * replayed messages. By default, reading such an offset logs a warning, and a worker that calls `seek` refuses them.
+   * replayed messages. By default, letters go to all groups once the program has read an offset or called `seek`.
    */
   readonly redelivery?: boolean;
 }

@@ -4,6 +4,7 @@ import { clientError } from "../base/errors.ts";
 import { loggedOffsetKey } from "../base/logged-offset.ts";
 import type { Message } from "../consumer/message.ts";
 import { failedMessage } from "../test-support/fake-clients.ts";
+import { OffsetWatch } from "./offset-watch.ts";
 import { isRedeliveredCommit, type Place, RedeliveryRefused, readRefusal, withOriginalPlaces } from "./redelivery.ts";
 
 const origin = { topic: "orders", partition: 2, offset: 40 };
@@ -14,7 +15,13 @@ function worker(handler: (message: Message, context: string) => unknown, isWante
   const running = new Set<Place>();
   const warn = vi.fn();
   const group = { groupId: "billing", sources: ["orders", "refunds"], logger: { warn } as never };
-  const handle = withOriginalPlaces(handler, { ...group, running, isWanted, hasSought: () => hasSought });
+  const handle = withOriginalPlaces(handler, {
+    ...group,
+    running,
+    offsetWatch: new OffsetWatch(),
+    isWanted,
+    hasSought: () => hasSought,
+  });
   return { running, warn, handle: (message: Message) => handle(message, "context") };
 }
 
@@ -53,6 +60,15 @@ test.each([
   await expect(handling).rejects.toThrow(reason);
   expect(warn).toHaveBeenCalledWith(expect.anything(), expect.stringContaining(reason));
   expect(handler).not.toHaveBeenCalled();
+});
+
+test("a handler that has turned out to read offsets gets only the letters that a user has sent to its group", async () => {
+  const { handle } = worker(({ offset }) => offset);
+  const asked = failedMessage(place, { ...origin, redelivery: "true" });
+  expect(await handle(asked)).toBe(40);
+  handle(failedMessage({ ...place, topic: "orders" }, {}));
+  await expect(handle(asked)).rejects.toThrow(RedeliveryRefused);
+  expect(await handle(letter)).toBe(40);
 });
 
 test("a record that does not come from one of the worker's topics fails", async () => {

@@ -6,7 +6,8 @@ import { aclOperations } from "../admin/acls.ts";
 import type { Admin } from "../admin/admin.ts";
 import { loggedOffsetKey } from "../base/logged-offset.ts";
 import type { Message } from "../consumer/message.ts";
-import { type FailureOrigin, failureOrigin } from "./failure-headers.ts";
+import { type FailureOrigin, failureHeaderNames, failureOrigin } from "./failure-headers.ts";
+import type { OffsetWatch } from "./offset-watch.ts";
 
 /** Where a redelivered message has failed. Null unless that is one of `sources`, because headers can be forged. */
 export function redeliveredOrigin(message: Message, sources: readonly string[]): FailureOrigin | null {
@@ -21,6 +22,7 @@ export interface Redelivery {
   readonly running: Set<Place>;
   /** Whether the program has called `seek`. */
   readonly hasSought: () => boolean;
+  readonly offsetWatch: OffsetWatch;
   /** The option `retry.redelivery`. */
   readonly isWanted: boolean | undefined;
   readonly logger: Logger;
@@ -33,13 +35,14 @@ export class RedeliveryRefused extends Error {}
 
 const choice = "set retry.redelivery to false if it uses offsets as positions, and otherwise to true";
 const oldOffsetText = `the handler has read the old offset of a replayed letter; ${choice}`;
-const soughtText = `a worker that calls seek may skip a letter for its old offset; ${choice}, and replay again`;
+const positionsText =
+  "a worker that calls seek or reads offsets may skip a letter for its old offset, so the next replay sends this one to all groups; set retry.redelivery to true if the worker expects old offsets";
 const unwantedText = "the worker has retry.redelivery set to false; the next replay sends this letter to all groups";
 
 /** Shows a redelivered message at its original place, because handlers choose their work by `message.topic`. */
 export function withOriginalPlaces<Context>(
   handler: (message: Message, context: Context) => unknown,
-  { groupId, hasSought, isWanted, logger, running, sources }: Redelivery,
+  { groupId, hasSought, isWanted, logger, offsetWatch, running, sources }: Redelivery,
 ): typeof handler {
   const redelivery = redeliveryTopic(groupId);
   async function redeliver(message: Message, context: Context): Promise<unknown> {
@@ -51,10 +54,12 @@ export function withOriginalPlaces<Context>(
       if (!hasWarned) logger.warn({ groupId, topic, partition, offset }, text);
       hasWarned = true;
     };
-    const isAccepted = isWanted ?? !hasSought();
+    // The letter may be older than the handler's first read of an offset.
+    const isMisdirected = offsetWatch.isRead && message.header(failureHeaderNames.redelivery) !== undefined;
+    const isAccepted = isWanted ?? !(hasSought() || isMisdirected);
     // A refusal must come before the handler, or the next replay would repeat what the handler had already done.
     if (!isAccepted) {
-      const text = isWanted === false ? unwantedText : soughtText;
+      const text = isWanted === false ? unwantedText : positionsText;
       warn(text);
       throw new RedeliveryRefused(text);
     }
@@ -69,7 +74,10 @@ export function withOriginalPlaces<Context>(
       running.delete(origin);
     }
   }
-  return (message, context) => (message.topic === redelivery ? redeliver : handler)(message, context);
+  return (message, context) => {
+    if (message.topic === redelivery) return redeliver(message, context);
+    return isWanted === undefined ? offsetWatch.call(handler, message, context) : handler(message, context);
+  };
 }
 
 /** Whether a handler commits its redelivered message. That would move the group back; the run commits the real place. */

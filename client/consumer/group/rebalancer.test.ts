@@ -22,7 +22,12 @@ beforeEach(() => {
   isMemberLost = false;
   const cluster = fixture.client();
   partitions = new PartitionSet(cluster, resolveConsumerOptions({ bootstrapServers: "" }));
-  const committer: Partial<OffsetCommitter> = { onAssigned() {}, onRevoked() {}, commitDone: async () => {} };
+  const committer: Partial<OffsetCommitter> = {
+    metadata: { groupId: "shop" } as never,
+    onAssigned() {},
+    onRevoked() {},
+    commitDone: async () => {},
+  };
   const starts: Partial<StartOffsets> = { startInBackground() {} };
   rebalancer = new Rebalancer({
     cluster,

@@ -7,6 +7,7 @@
 // because the program may not have saved its results. The program's next read throws either error.
 
 import { OneAtATime, rareBranch } from "@blumfeld/core/base";
+import { redeliveryTopic } from "@blumfeld/core/model";
 import { CallbackScope, callObserver } from "../../base/callbacks.ts";
 import { rebalanceChannel } from "../../base/diagnostics.ts";
 import { clientError } from "../../base/errors.ts";
@@ -171,9 +172,12 @@ export class Rebalancer {
 
   async #call(name: ListenerName, assigned: readonly AssignedPartition[]): Promise<Failure> {
     if (this.listener[name] === undefined) return null;
-    const { cluster, listenerMsMax } = this.#context;
+    const { cluster, committer, listenerMsMax } = this.#context;
+    // The program has not subscribed to the topic of replayed letters, so it has no position or state for it.
+    const own = assigned.filter(({ topic }) => topic !== redeliveryTopic(committer.metadata.groupId));
+    if (own.length === 0 && assigned.length > 0) return null;
     const call = this.#scope.mark(async (): Promise<void> => {
-      await this.listener[name]?.(assigned.map(({ partition, topic }) => ({ topic, partition })));
+      await this.listener[name]?.(own.map(({ partition, topic }) => ({ topic, partition })));
     });
     const late = (): Error =>
       clientError("CLIENT_TIMEOUT", `${name} has not returned within pollIntervalMsMax=${listenerMsMax}`);

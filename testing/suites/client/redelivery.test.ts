@@ -268,6 +268,31 @@ test("a worker that keeps its own positions returns a letter without calling its
   expect(eachMessage).not.toHaveBeenCalled();
 });
 
+test.each([
+  ["guarded", true, undefined, ["a", "a"]],
+  ["declared", true, true, ["a"]],
+  ["unaware", false, undefined, ["a"]],
+])(
+  "a letter gets a new offset if its handler may skip the old one: %s",
+  slow,
+  async (topic, reads, redelivery, wanted) => {
+    const deadLetter = `${topic}.dead`;
+    await producer.send({ topic, value: "a" });
+    const consumer = member(topic, topic);
+    const onAssigned = vi.fn();
+    consumer.subscribe([topic], { onAssigned });
+    await handle(consumer, 1, {
+      retry: { attempts: 1, deadLetter, redelivery },
+      async eachMessage(message) {
+        if (reads && message.offset < 0) return;
+        throw new Error(`${JSON.stringify(message)} is broken`);
+      },
+    });
+    expect(await replayDeadLetters({ ...client, deadLetter, audience: "auto" })).toMatchObject({ sent: 1 });
+    expect([await values(topic), onAssigned.mock.calls.flat(2)]).toEqual([wanted, [{ topic, partition: 0 }]]);
+  },
+);
+
 test("letters that wait for a worker without redelivery are named, or become dead letters again", slow, async () => {
   const deadLetter = await replayed("off", "a");
   const manual = member("off", "off", { autoCommit: false });
