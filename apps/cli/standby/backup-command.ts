@@ -29,6 +29,7 @@ import { Command } from "commander";
 import { withProgress } from "../base/progress-bar.ts";
 import { runUntilStopped } from "../services/run-until-stopped.ts";
 import {
+  createParentFolder,
   durationOption,
   type SelectionFlags,
   type StoreFlags,
@@ -128,6 +129,7 @@ async function start(io: CliIo, place: string, flags: StartFlags): Promise<void>
     logger: loggerOf(io, flags),
     store: storeAt(io, place, flags),
   };
+  createParentFolder(io, place);
   // Each round leaves garbage for every partition, but the records themselves lie outside the heap.
   limitHeapGrowth(heapGrowthPercent);
   holdYoungGeneration();

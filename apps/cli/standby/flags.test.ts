@@ -1,9 +1,9 @@
-// Passphrases as people save them, and topics that cannot be chosen.
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+// Passphrases as people save them, topics that cannot be chosen, and the folders above a backup.
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
-import { selectionOf } from "./flags.ts";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { createParentFolder, selectionOf } from "./flags.ts";
 import { passphraseOf } from "./passphrase.ts";
 
 function fromFile(content: string | Buffer): string | null {
@@ -39,4 +39,13 @@ test("--topics refuses a name that would be left out", () => {
     topics: ["*", "_*", "a*b"],
     excluded: ["__mine"],
   });
+});
+
+test("the missing folders above a backup are created, with one warning", () => {
+  const folder = mkdtempSync(join(tmpdir(), "backups-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const error = vi.fn();
+  const month = join(folder, "year", "month");
+  for (const place of [join(month, "1"), join(month, "2"), "s3://bucket/a/b"]) createParentFolder({ error }, place);
+  expect([readdirSync(month), error.mock.calls]).toEqual([[], [[expect.stringContaining("not mounted")]]]);
 });

@@ -1,6 +1,8 @@
 // The options that `blum standby`, `blum backup` and `blum restore` share: the source, the topics and the backup's place.
-import { resolve, sep } from "node:path";
+import { existsSync, mkdirSync } from "node:fs";
+import { dirname, resolve, sep } from "node:path";
 import type { ClientOptions } from "@blumfeld/client";
+import { errorMessage } from "@blumfeld/core/base";
 import { FileDisk } from "@blumfeld/host/disk";
 import { systemRandom } from "@blumfeld/host/process";
 import { isSelected, type Selection } from "@blumfeld/standby/base";
@@ -112,9 +114,27 @@ export function storeAt(io: CliIo, place: string, flags: StoreFlags): BackupStor
   return passphrase === null ? store : new EncryptedStore(store, passphrase, systemRandom);
 }
 
+const isFolder = (place: string): boolean => !/^\w\w+:\/\//.test(place) && place !== "";
+
+/** The store creates only the last folder, so that a running backup notices a disk that has gone. */
+export function createParentFolder(io: Pick<CliIo, "error">, place: string): void {
+  const parent = dirname(resolve(place));
+  if (!isFolder(place) || existsSync(parent)) return;
+  try {
+    mkdirSync(parent, { recursive: true });
+  } catch (error) {
+    throw new CliFailure(
+      `the folder ${parent} cannot be created: ${errorMessage(error)}`,
+      "mount its disk, or choose another place",
+    );
+  }
+  io.error(
+    `warning: the folder ${parent} was missing, and has been created; if its disk is not mounted, the backup is on the wrong one\n`,
+  );
+}
+
 function plainStoreAt({ environment }: CliIo, place: string, flags: StoreFlags): BackupStore {
-  if (!/^\w\w+:\/\//.test(place) && place !== "")
-    return new FolderStore(new FileDisk(), resolve(place).replaceAll(sep, "/"));
+  if (isFolder(place)) return new FolderStore(new FileDisk(), resolve(place).replaceAll(sep, "/"));
   const [, bucket, path = ""] = /^s3:\/\/([\w.-]+)(?:\/(.*?))?\/*$/.exec(place) ?? [];
   if (bucket === undefined)
     throw new CliFailure(
