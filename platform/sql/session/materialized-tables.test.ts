@@ -325,6 +325,16 @@ test("what a table cannot do is refused, and changes nothing", async () => {
   expect(seen()).toBe(running);
 });
 
+test.each(["PARTITIONED BY (k)", "WITH ('sink.rolling-policy.file-size' = '1MB')"])(
+  "a new table with %s is a view, and says so",
+  async (clauses) => {
+    const { run, seen, warnings } = await gatewayOn();
+    await run(create(clauses));
+    expect([seen(), warnings]).toEqual(["no topic", [expect.stringContaining("is a view")]]);
+    expect(await run(create(clauses), "SHOW MATERIALIZED TABLES")).toEqual(["m"]);
+  },
+);
+
 test("the keys to delete are all found, however little memory there is", async () => {
   async function* records() {
     for (const [key, value] of ["a1", "b1", "a2", "b", "c1"])

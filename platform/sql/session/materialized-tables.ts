@@ -19,7 +19,14 @@ import { hasCommonSink } from "./job-change.ts";
 import { lateStarts } from "./late-starts.ts";
 import { checkpointMsFor, freshnessMsOf } from "./live/freshness.ts";
 import { doubtsOf, type LiveSession } from "./live/live-session.ts";
-import { type Definition, definitionText, type PlannedTable, planTable, topicOf } from "./live/table-definition.ts";
+import {
+  type Definition,
+  definitionText,
+  isOnlyForView,
+  type PlannedTable,
+  planTable,
+  topicOf,
+} from "./live/table-definition.ts";
 import type { TableJobs } from "./live/table-jobs.ts";
 import { noteOf, storedTableOf, withNote } from "./live/table-note.ts";
 import { TableTopic } from "./live/table-topic.ts";
@@ -28,6 +35,9 @@ import { deletedInput } from "./topic-doubts.ts";
 
 /** How long a statement waits for its table's rows. */
 const fillMsMax = 10_000;
+
+export const viewWarning =
+  "This materialized table is a view: it stores nothing, and lacks input that has expired. To store it, drop it, and create it without PARTITIONED BY, watermarks, computed or metadata columns, and options other than its formats.";
 
 export class MaterializedTables {
   readonly #live: LiveSession;
@@ -52,8 +62,6 @@ export class MaterializedTables {
     const path = catalogs.complete(statement.name);
     // A table of an earlier release is a view in the catalog, and stays one.
     const isTaken = catalogs.catalogs.get(path[0])?.databases.get(path[1])?.tables.has(path[2]);
-    if (isTaken && statement.kind === "createMaterializedTable" && !statement.ifNotExists)
-      throw runError(`There is a table or view ${pathText(path)} already. Drop it first, or write IF NOT EXISTS.`);
     if (isTaken) return null;
     return this.#jobs.inTurn(topicOf(path), async () => {
       const job = this.#jobs.find(topicOf(path));
@@ -61,7 +69,8 @@ export class MaterializedTables {
         throw runError(
           `The topic ${job.name} belongs to ${pathText(noteOf(job.definition).path)}. Write that name, or choose another.`,
         );
-      if (statement.kind === "createMaterializedTable") return this.#create(statement, path, job);
+      if (statement.kind === "createMaterializedTable")
+        return job === undefined && isOnlyForView(statement) ? null : this.#create(statement, path, job);
       if (job === undefined) return null;
       if (statement.kind === "showCreate") return this.#show(job);
       await this.#live.guard?.alter(job, null);

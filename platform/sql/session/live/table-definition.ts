@@ -57,6 +57,15 @@ export function definitionText(path: ObjectPath, definition: Definition): string
   ].join("");
 }
 
+/** Whether the definition has a clause that only a view can take. */
+export function isOnlyForView({ options, partitionedBy, schema }: Definition): boolean {
+  return (
+    partitionedBy.length + schema.watermarks.length > 0 ||
+    schema.columns.some(({ metadata, type }) => type === null || metadata !== null) ||
+    [...options.keys()].some((option) => !allowedOption.test(option))
+  );
+}
+
 function refuseUnsupported({ name, options, startMode }: Definition, path: ObjectPath, { session }: LiveSession): void {
   const { catalogs, settings } = session.state;
   if (remoteTypeOf(catalogs.catalogs.get(path[0])?.options) !== null)
