@@ -47,15 +47,19 @@ interface Holder {
   readonly sign: "touched" | "asked" | "none";
 }
 
-/** Takes the exclusive lock file at `path`; null if another process holds it. `silentMs`: see `Disk.lock`. */
-export function takeLock(path: string, silentMs?: number): DiskLock | null {
+/**
+ * Takes the exclusive lock file at `path`; null if another process holds it. `silentMs`: see `Disk.lock`. A `signature` is
+ * a word that stays in the file until the next holder takes it, even if that is of a version without signatures.
+ */
+export function takeLock(path: string, silentMs?: number, signature?: string): DiskLock | null {
+  const signed = signature === undefined ? "" : `${signature}\n`;
   if (heldHere.has(path)) return null;
   try {
     const kernel = takeKernelLock(path, silentMs === undefined);
     if (kernel === "held") return null;
-    if (kernel === "unsupported") return takeByText(path, silentMs);
+    if (kernel === "unsupported") return takeByText(path, signed, silentMs);
     const { descriptor } = kernel;
-    const own = ownText(true);
+    const own = ownText(true) + signed;
     try {
       const holder = holderOf(readText(descriptor) ?? "");
       if (holder !== null && !holder.hasKernelLock && isAlive(path, holder, silentMs)) {
@@ -74,7 +78,8 @@ export function takeLock(path: string, silentMs?: number): DiskLock | null {
       () => respond(path, own),
       () => {
         // When the lock is released, its file is not deleted, as in Kafka: otherwise one process could lock the old file and another a new one.
-        ftruncateSync(descriptor, 0);
+        if (signed !== "") writeSync(descriptor, signed, 0);
+        ftruncateSync(descriptor, signed.length);
         closeSync(descriptor);
       },
     );
@@ -82,6 +87,10 @@ export function takeLock(path: string, silentMs?: number): DiskLock | null {
     throw diskFailure(error, path, "lock");
   }
 }
+
+/** Whether the lock's present or last holder has given this signature. */
+export const isLockSigned = (path: string, signature: string): boolean =>
+  readText(path)?.split("\n").includes(signature) === true;
 
 /** The holder of the lock file, for an error message; null if the file does not name it. */
 export function lockHolder(path: string): string | null {
@@ -110,15 +119,17 @@ function held(path: string, sign: () => void, free: () => void): DiskLock {
   };
 }
 
-function takeByText(path: string, silentMs?: number): DiskLock | null {
-  const own = ownText(false);
+function takeByText(path: string, signed: string, silentMs?: number): DiskLock | null {
+  const own = ownText(false) + signed;
   for (let attempt = 0; attempt < 3; attempt++) {
     if (writeNew(path, own)) {
       return held(
         path,
         () => touch(path, own),
         () => {
-          if (readText(path)?.startsWith(own)) unlinkSync(path);
+          if (!readText(path)?.startsWith(own)) return;
+          if (signed === "") unlinkSync(path);
+          else writeFileSync(path, signed);
         },
       );
     }

@@ -2,6 +2,7 @@
 export { awaitLock } from "./await-lock.ts";
 export { fileChunks } from "./file-chunks.ts";
 export { brokerDisk, descriptorCountMaxDefault, FileDisk, type FileDiskOptions } from "./file-disk.ts";
+export { isLockSigned } from "./file-lock.ts";
 export { MemoryDisk, type MemoryDiskOptions } from "./memory-disk.ts";
 export { movedProjectProblem, recordedFolderVariable, recordFolderPath } from "./moved-project.ts";
 export { makePrivateFolder, restrictAccessList, writePrivateFile } from "./private-files.ts";

@@ -8,10 +8,10 @@ const waitMsMax = 15_000;
 
 /**
  * Takes the lock file at `path`, and waits for a holder that is just ending. Throws ServiceRefused with `nextStep` if
- * the holder stays.
+ * the holder stays. `isLockSigned` finds the `signature` until another process takes the lock.
  */
-export async function holdLock(path: string, nextStep: string): Promise<DiskLock> {
-  const lock = await awaitLock(path, waitMsMax);
+export async function holdLock(path: string, nextStep: string, signature?: string): Promise<DiskLock> {
+  const lock = await awaitLock(path, waitMsMax, signature);
   if (lock !== null) return lock;
   const holder = new FileDisk().lockHolder(path) ?? "another process";
   throw new ServiceRefused(`${path} is still locked by ${holder} after ${waitMsMax / 1000} s`, nextStep);

@@ -6,6 +6,7 @@ import { expect, test } from "vitest";
 import { Checkpoints } from "../jobs/checkpoints.ts";
 import { withAlias } from "../jobs/job-home.ts";
 import { seatsOf } from "./election.ts";
+import { gatewayMark } from "./folder-marks.ts";
 import { atSite, jobId } from "./test-support/site.ts";
 
 const otherId = "b".repeat(32);
@@ -105,6 +106,25 @@ test("a job that has ended at another gateway does not come back from an old fol
     expect((await site.start({ disk: first.disk })).jobs.size).toBe(0);
     expect(first.disk.status(`/jobs/outdated/${jobId}`)).not.toBeNull();
   }));
+
+test.each([
+  ["was lost", {}, "1000"],
+  ["was deleted by a gateway without failover", { lock: "foreign" }, undefined],
+  ["was never loaded", { lock: "foreign", unloaded: [jobId] }, "1000"],
+] as const)("a job whose folder %s", (_, change, total) =>
+  atSite(async (site) => {
+    const first = await site.startBusy();
+    await first.close();
+    const { disk } = first;
+    await disk.removeAsync(`/jobs/${jobId}`);
+    gatewayMark.write(disk, "/jobs", { ...gatewayMark.read(disk, "/jobs")!, ...change });
+    const again = await site.start({ disk });
+    expect(again.total).toBe(total);
+    expect(disk.status(`/jobs/checkpoints/${jobId}/last-copy`) !== null).toBe(total === undefined);
+    await again.close();
+    expect((await site.start()).total).toBe(total);
+  }),
+);
 
 test("a gateway that cannot use the topics runs its jobs, names the risk, and moves them there later", () =>
   atSite(async (site) => {

@@ -54,6 +54,8 @@ export interface GatewayJobs {
   /** Ends all jobs without a checkpoint, and forgets them. */
   abandon(): Promise<void>;
   isExpected(id: string): boolean;
+  /** Called before `resume`, for a job that has ended while the gateway had no failover. */
+  onEndedEarlier(id: string): void;
 }
 
 export interface FailoverOptions extends CopyParts {
@@ -340,7 +342,7 @@ export class Failover implements JobMirror {
         home,
         isClosed: false,
       });
-      gatewayMark.write(disk, directory, { group, clientId });
+      gatewayMark.write(disk, directory, { group, clientId, lock: "signed", unloaded: [...this.#obstacles.keys()] });
     } catch (error) {
       await term.end();
       throw error;
@@ -366,6 +368,7 @@ export class Failover implements JobMirror {
     const loader = new JobLoader(this.#options, term, home);
     const aliases = loader.aliases();
     this.#files.load(term, folder, (text) => movedStatement(text, before.home, home, aliases));
+    if (isCurrent) await loader.endRemoved((id) => this.#options.jobs.onEndedEarlier(id));
     await loader.setAsideEnded();
     this.#obstacles = await loader.load([...term.all("job").keys()]);
     // The next record has the new addresses, so the catalog must have them first.

@@ -4,6 +4,13 @@ import type { Disk } from "@blumfeld/core/base";
 export interface GatewayMark {
   readonly group: string;
   readonly clientId: string;
+  /**
+   * "signed": the gateway that wrote this has signed the folder's lock, which release 0.5 does not do. "foreign": one
+   * without failover has held the lock since, such as one of release 0.4.
+   */
+  readonly lock?: "signed" | "foreign";
+  /** The jobs that have no folder because they could not be loaded. */
+  readonly unloaded?: readonly string[];
 }
 
 export interface CacheMark {

@@ -7,7 +7,7 @@ import { Checkpoints, partsChange, scriptChange } from "../jobs/checkpoints.ts";
 import { type Alias, aliasesIn, inheritedScript, type JobHome } from "../jobs/job-home.ts";
 import { bulkMemtableBytes } from "../jobs/savepoint.ts";
 import { ChunkReader } from "./chunks.ts";
-import { cacheMark, isJobId, jobFoldersIn, matchOf } from "./folder-marks.ts";
+import { cacheMark, gatewayMark, isJobId, jobFoldersIn, matchOf } from "./folder-marks.ts";
 import type { CopyParts, Definition } from "./job-copy.ts";
 import { type Chain, chunkName, type GroupRecords, type JobRecord } from "./records.ts";
 
@@ -38,6 +38,25 @@ export class JobLoader {
       const text = this.#parts.texts.open(id, guarded);
       return text === null ? [] : aliasesIn((JSON.parse(text) as Definition).script);
     });
+  }
+
+  /**
+   * A gateway without failover ends a job by deleting its folder, and does not tell the cluster. Such a job must not be
+   * loaded again. Its checkpoint is kept, in case the folder was lost instead.
+   */
+  async endRemoved(onEnded: (id: string) => void): Promise<void> {
+    const { clock, directory, disk, logger } = this.#parts;
+    const mark = gatewayMark.read(disk, directory);
+    if (mark?.lock !== "foreign") return;
+    const alive = new Set([...jobFoldersIn(disk, directory), ...(mark.unloaded ?? [])]);
+    for (const [id, record] of [...this.#records.all("job")]) {
+      if (alive.has(id) || record.chain === null || record.kept) continue;
+      onEnded(id);
+      const kept = { path: `checkpoints/${id}/last-copy`, sinceMs: clock.wallMs() };
+      await this.#records.write([{ kind: "job", name: id, value: { ...record, kept } }]);
+      const fields = { id, job: record.name, checkpoint: `${directory}/${kept.path}` };
+      logger.warn(fields, "a job does not resume, because it has ended under a gateway without failover");
+    }
   }
 
   /** Moves aside the folders of jobs that have ended elsewhere, or that a restored cluster has never had. */

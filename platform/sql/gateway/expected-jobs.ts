@@ -152,6 +152,13 @@ export class ExpectedJobs {
     this.#store();
   }
 
+  /** Corrects the stored list before the jobs resume, for a job whose end it may have missed. */
+  forgetStarted(id: string): void {
+    this.load();
+    if (this.#expected.get(id)?.lastEvent === "started") this.forget(id);
+    this.unload();
+  }
+
   #onEnded(job: RunningJob): void {
     const { state } = job.status;
     if (state === "SUSPENDED" || !this.#expected.has(job.id)) return;

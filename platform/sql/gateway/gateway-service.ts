@@ -1,8 +1,7 @@
 // A service with the REST API of Flink's SQL gateway, for Flink's clients and for other programs.
 
-import { dirname } from "node:path";
 import type { SinkConnector, SourceConnector } from "@blumfeld/connect";
-import { type DiskLock, housekeepingMs, within } from "@blumfeld/core/base";
+import { housekeepingMs, within } from "@blumfeld/core/base";
 import { freshnessPath, type StepReport } from "@blumfeld/core/freshness";
 import { FileDisk } from "@blumfeld/host/disk";
 import { confineRedirects } from "@blumfeld/host/http";
@@ -12,7 +11,6 @@ import {
   defineService,
   type HttpMethod,
   type HttpRequest,
-  holdLock,
   homeCatalog,
   type Service,
   type ServiceContext,
@@ -37,6 +35,7 @@ import { declareFreshnessMetrics, jobSteps } from "./job-freshness.ts";
 import { declareJobMetrics, visibleJobMetrics } from "./job-metrics.ts";
 import { jobRoutes } from "./job-routes.ts";
 import { noteOutlines } from "./job-tables.ts";
+import { lockJobs } from "./jobs-lock.ts";
 import { RehearsalRefusal } from "./rehearsal.ts";
 import { GatewayRights } from "./rights/gateway-rights.ts";
 import { savepointRoutes } from "./savepoint-routes.ts";
@@ -75,7 +74,8 @@ async function start(
 ): Promise<StartedService> {
   const directory = context.settings.get("state.dir");
   const disk = new FileDisk();
-  const lock = directory === "" ? null : await lockJobs(disk, directory);
+  const hasFailover = context.settings.get("sql-gateway.failover.enable");
+  const lock = directory === "" ? null : await lockJobs(disk, directory, hasFailover);
   try {
     const started = await serve(context, ofConnect, disk);
     const close = async (): Promise<void> => {
@@ -107,6 +107,7 @@ async function serve(
       resume: (obstacles) => resumeJobs(context, { engine, expected, home, rights }, obstacles),
       abandon: () => engine.jobs.abandon().then(() => expected.unload()),
       isExpected: (id) => expected.has(id),
+      onEndedEarlier: (id) => expected.forgetStarted(id),
     },
   });
   const catalogDirectory = context.settings.get("sql-gateway.catalog.dir");
@@ -254,15 +255,6 @@ function serveFreshness(
   };
   http.route("GET", freshnessPath, { body: "none" }, (request) => atLeader(request, () => reportFor(request)));
   declareFreshnessMetrics(meter, jobs, clock);
-}
-
-/** Creates the folder of the jobs, and keeps other gateways out of it. They would run the same jobs a second time. */
-async function lockJobs(disk: FileDisk, directory: string): Promise<DiskLock> {
-  if (disk.status(directory) === null) {
-    disk.makeDirectory(directory);
-    disk.syncDirectory(dirname(directory));
-  }
-  return holdLock(`${directory}/.lock`, "stop the gateway that uses this folder, or choose another one in state.dir");
 }
 
 /** Resolves with whether the cluster has responded. If it turns out to be a rehearsal later, the service starts again. */

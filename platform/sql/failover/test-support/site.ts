@@ -114,6 +114,7 @@ export class Gateway {
         resume: (obstacles) => this.#resume(obstacles),
         abandon: () => this.#closeJobs(),
         isExpected: () => false,
+        onEndedEarlier() {},
       },
       ...options,
     });
