@@ -48,7 +48,7 @@ export type ProductionPlan = {
 async function startClients(cluster: BenchCluster, authority: string, { jvm }: ProductionPlan): Promise<Clients> {
   const { args, command } = await javaProgram(["production-bench"], "ProductionLoad", { jvm });
   const settings = {
-    "bootstrap.servers": cluster.secureBootstrapServers,
+    "bootstrap.servers": cluster.loginServers,
     "security.protocol": "SASL_SSL",
     "ssl.truststore.type": "PEM",
     "ssl.truststore.certificates": authority,

@@ -1,34 +1,29 @@
 // Runs the three nodes of the cluster under test as processes, with a proxy in front of each of their listeners. Can
 // kill, pause, stop and cut off each node, and fill or wipe its disk.
-import { type ChildProcess, spawn } from "node:child_process";
-import { cpSync, createWriteStream, mkdirSync, rmSync, type WriteStream, writeFileSync } from "node:fs";
-import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
-import { formatStorage } from "@blumfeld/core/controller";
-import { FileDisk } from "@blumfeld/host/disk";
-import { systemRandom } from "@blumfeld/host/process";
+import { cpSync, mkdirSync, rmSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { until } from "../../support/waiting.ts";
+import { ClusterNode } from "../compat/runner/cluster-node.ts";
+import { NodeCluster } from "../compat/runner/node-cluster.ts";
 import { freePort } from "../compat/runner/process.ts";
+import type { Properties } from "../compat/runner/properties.ts";
 import { type Cut, ListenerProxy } from "./proxy.ts";
 import { SmallDisk } from "./small-disks.ts";
 
 export const nodeIds = [1, 2, 3] as const;
-const listenerNames = ["CLIENT", "INTERNAL", "CONTROLLER"] as const;
-export type ListenerName = (typeof listenerNames)[number];
-const clusterId = "Y2hhb3MtaW4tdGhyZWU";
+const listenerPorts = { CLIENT: "plain", INTERNAL: "second", CONTROLLER: "controller" } as const;
+export type ListenerName = keyof typeof listenerPorts;
+const listenerNames = Object.keys(listenerPorts) as ListenerName[];
 const readyMsMax = 60_000;
+const stopMsMax = 30_000;
 const restartDelayMs = 300;
 
-interface NodeProcess {
-  readonly id: number;
-  readonly directory: string;
+interface ChaosNode extends ClusterNode {
   readonly smallDisk: SmallDisk | null;
-  readonly propertiesFile: string;
-  readonly proxies: ReadonlyMap<ListenerName, ListenerProxy>;
-  readonly log: WriteStream;
-  child: ChildProcess | null;
+  readonly proxies: ReadonlyMap<keyof ClusterNode["ports"], ListenerProxy>;
   isReady: boolean;
+  /** Whether the node is meant to be absent. Otherwise it starts again whenever it ends. */
   isStopped: boolean;
-  starts: number;
 }
 
 export interface NodesOptions {
@@ -39,20 +34,14 @@ export interface NodesOptions {
   readonly diskBytes: number | null;
 }
 
-const running = new Set<ChildProcess>();
-process.once("exit", () => {
-  for (const child of running) child.kill("SIGKILL");
-});
+export class Nodes extends NodeCluster<ChaosNode> {
+  readonly #file: string;
+  readonly #onLine: (id: number, line: string) => void;
 
-export class Nodes {
-  private readonly file: string;
-  private readonly nodes: readonly NodeProcess[];
-  private readonly onLine: (id: number, line: string) => void;
-
-  private constructor(file: string, nodes: readonly NodeProcess[], onLine: (id: number, line: string) => void) {
-    this.file = file;
-    this.nodes = nodes;
-    this.onLine = onLine;
+  private constructor(file: string, onLine: (id: number, line: string) => void) {
+    super([]);
+    this.#file = file;
+    this.#onLine = onLine;
   }
 
   /**
@@ -64,101 +53,55 @@ export class Nodes {
     file: string,
     onLine: (id: number, line: string) => void,
   ): Promise<Nodes> {
-    const ports = await freePorts(nodeIds.length * listenerNames.length * 2);
-    const portOf = (id: number, listener: ListenerName, kind: "real" | "proxy"): number =>
-      ports[((id - 1) * listenerNames.length + listenerNames.indexOf(listener)) * 2 + (kind === "real" ? 0 : 1)]!;
-    const nodes: NodeProcess[] = [];
+    const cluster = new Nodes(file, onLine);
     for (const id of nodeIds) {
-      const home = join(directory, `node-${id}`);
-      const volume = join(home, "volume");
+      const node = await ClusterNode.prepare(directory, id, { dataPath: join("volume", "data") });
+      const volume = dirname(node.dataDirectory);
       mkdirSync(volume, { recursive: true });
       const smallDisk = diskBytes === null ? null : new SmallDisk(volume, diskBytes);
-      const propertiesFile = join(home, "server.properties");
-      const data = join(volume, "data");
-      writeFileSync(propertiesFile, propertiesOf(id, data, portOf, settings));
-      format(id, data);
-      const proxies = new Map<ListenerName, ListenerProxy>();
-      for (const name of listenerNames)
-        proxies.set(name, await ListenerProxy.listen(portOf(id, name, "proxy"), portOf(id, name, "real")));
-      const log = createWriteStream(join(home, "node.log"));
-      nodes.push({
-        id,
-        directory: data,
-        smallDisk,
-        propertiesFile,
-        proxies,
-        log,
-        child: null,
-        isReady: false,
-        isStopped: true,
-        starts: 0,
-      });
+      node.format();
+      const proxies = new Map<keyof ClusterNode["ports"], ListenerProxy>();
+      for (const name of Object.values(listenerPorts))
+        proxies.set(name, await ListenerProxy.listen(await freePort(), node.ports[name]));
+      cluster.nodes.push(Object.assign(node, { smallDisk, proxies, isReady: false, isStopped: true }));
     }
-    return new Nodes(file, nodes, onLine);
+    for (const node of cluster.nodes) node.configure({ ...propertiesOf(node, cluster), ...settings });
+    return cluster;
   }
 
-  get bootstrapServers(): string {
-    return this.nodes.map(({ proxies }) => `127.0.0.1:${proxies.get("CLIENT")!.port}`).join(",");
+  override addressOf({ proxies }: ChaosNode, listener: keyof ClusterNode["ports"]): string {
+    return `${this.host}:${proxies.get(listener)!.port}`;
   }
 
   dataDirectory(id: number): string {
-    return this.node(id).directory;
-  }
-
-  isUp(id: number): boolean {
-    return this.node(id).isReady;
-  }
-
-  private node(id: number): NodeProcess {
-    const node = this.nodes.find((one) => one.id === id);
-    if (node === undefined) throw new Error(`there is no node ${id}`);
-    return node;
+    return this.node(id).dataDirectory;
   }
 
   async start(): Promise<void> {
-    for (const node of this.nodes) {
-      node.isStopped = false;
-      this.spawn(node);
-    }
+    for (const id of nodeIds) this.bringBack(id);
     await this.untilReady();
+    await this.untilRegistered();
   }
 
-  async untilReady(): Promise<void> {
-    const untilMs = performance.now() + readyMsMax;
-    while (this.nodes.some(({ isReady }) => !isReady)) {
-      if (performance.now() > untilMs) {
-        const missing = this.nodes.filter(({ isReady }) => !isReady).map(({ id }) => id);
-        throw new Error(`nodes ${missing.join(", ")} were not ready within ${readyMsMax / 1000} s`);
-      }
-      await sleep(50);
-    }
+  /** Waits until each node's current process has said that it is ready. Nodes may end and start again meanwhile. */
+  untilReady(): Promise<void> {
+    const missing = (): number[] => this.nodes.filter(({ isReady }) => !isReady).map(({ id }) => id);
+    const what = (): string => `nodes ${missing().join(", ")} are not ready`;
+    return until(() => missing().length === 0, { what, timeout: readyMsMax, interval: 50 });
   }
 
-  private spawn(node: NodeProcess): void {
-    node.starts++;
-    const argument = JSON.stringify({ propertiesFile: node.propertiesFile });
-    const child = spawn(process.execPath, [this.file, argument], { stdio: ["ignore", "pipe", "pipe"] });
-    node.child = child;
-    running.add(child);
-    let rest = "";
-    const take = (chunk: Buffer): void => {
-      node.log.write(chunk);
-      const lines = (rest + chunk.toString()).split("\n");
-      rest = lines.pop()!;
-      for (const line of lines) {
-        if (line === "ready") node.isReady = true;
-        else this.onLine(node.id, line);
-      }
+  #launch(node: ChaosNode): void {
+    const onLine = (line: string): void => {
+      if (line === "ready") node.isReady = true;
+      else this.#onLine(node.id, line);
     };
-    child.stdout.on("data", take);
-    child.stderr.on("data", take);
-    child.once("close", () => {
-      running.delete(child);
+    const argument = JSON.stringify({ propertiesFile: node.propertiesFile });
+    void node.launch(process.execPath, [this.#file, argument], { onLine }).ended.then(() => {
       node.isReady = false;
-      node.child = null;
+      node.service = null;
       if (node.isStopped) return;
       setTimeout(() => {
-        if (!node.isStopped && node.child === null) this.spawn(node);
+        if (!node.isStopped && node.service === null) this.#launch(node);
       }, restartDelayMs).unref();
     });
   }
@@ -167,26 +110,29 @@ export class Nodes {
   kill(id: number): void {
     const node = this.node(id);
     node.isReady = false;
-    node.child?.kill("SIGKILL");
+    node.service?.signal("SIGKILL");
   }
 
   /** Ends the node, which stays absent until `bringBack`. */
   async takeAway(id: number, signal: "SIGTERM" | "SIGKILL"): Promise<void> {
-    await this.end(this.node(id), signal);
+    const node = this.node(id);
+    node.isStopped = true;
+    this.resume(id);
+    await (signal === "SIGTERM" ? node.stop(stopMsMax) : node.kill());
   }
 
   bringBack(id: number): void {
     const node = this.node(id);
     node.isStopped = false;
-    this.spawn(node);
+    this.#launch(node);
   }
 
   /** Gives an absent node an empty disk. */
   wipe(id: number): void {
-    const { directory, smallDisk } = this.node(id);
-    smallDisk?.free();
-    rmSync(directory, { recursive: true });
-    format(id, directory);
+    const node = this.node(id);
+    node.smallDisk?.free();
+    rmSync(node.dataDirectory, { recursive: true });
+    node.format();
   }
 
   smallDiskOf(id: number): SmallDisk {
@@ -196,15 +142,15 @@ export class Nodes {
   }
 
   pause(id: number): void {
-    this.node(id).child?.kill("SIGSTOP");
+    this.node(id).service?.signal("SIGSTOP");
   }
 
   resume(id: number): void {
-    this.node(id).child?.kill("SIGCONT");
+    this.node(id).service?.signal("SIGCONT");
   }
 
   cutOff(id: number, listeners: readonly ListenerName[], how: Cut): void {
-    for (const name of listeners) this.node(id).proxies.get(name)!.cutOff(how);
+    for (const name of listeners) this.node(id).proxies.get(listenerPorts[name])!.cutOff(how);
   }
 
   restore(id: number): void {
@@ -213,46 +159,18 @@ export class Nodes {
 
   /** Stops all nodes with SIGTERM, so that each hands over its leadership. */
   async stop(): Promise<void> {
-    await Promise.all(this.nodes.map((node) => this.end(node, "SIGTERM")));
+    await Promise.all(nodeIds.map((id) => this.takeAway(id, "SIGTERM")));
   }
 
   /** With `isKept`, the data of small disks is copied beside them before they vanish. */
   async destroy(isKept: boolean): Promise<void> {
-    await Promise.all(this.nodes.map((node) => this.end(node, "SIGKILL")));
-    for (const { directory, log, proxies, smallDisk } of this.nodes) {
-      if (isKept && smallDisk !== null) cpSync(directory, join(smallDisk.path, "../data"), { recursive: true });
+    await Promise.all(nodeIds.map((id) => this.takeAway(id, "SIGKILL")));
+    for (const { dataDirectory, proxies, smallDisk } of this.nodes) {
+      if (isKept && smallDisk !== null) cpSync(dataDirectory, join(smallDisk.path, "../data"), { recursive: true });
       smallDisk?.unmount();
       for (const proxy of proxies.values()) proxy.close();
-      log.end();
     }
   }
-
-  private async end(node: NodeProcess, signal: "SIGTERM" | "SIGKILL"): Promise<void> {
-    node.isStopped = true;
-    const { child } = node;
-    if (child === null) return;
-    const closed = new Promise<void>((resolve) => child.once("close", () => resolve()));
-    child.kill("SIGCONT");
-    child.kill(signal);
-    const isLate = sleep(30_000, "late" as const, { ref: false });
-    if ((await Promise.race([closed, isLate])) === "late") {
-      child.kill("SIGKILL");
-      await closed;
-    }
-  }
-}
-
-function format(nodeId: number, directory: string): void {
-  formatStorage({
-    disk: new FileDisk(),
-    random: systemRandom,
-    nowMs: Date.now(),
-    nodeId,
-    clusterId,
-    logDirectories: [directory],
-    metadataDirectory: directory,
-    standalone: null,
-  });
 }
 
 /** Short timeouts let a minute hold many faults. */
@@ -263,25 +181,13 @@ export const shortTimeouts = {
   "broker.heartbeat.interval.ms": 500,
 };
 
-function propertiesOf(
-  id: number,
-  dataDirectory: string,
-  portOf: (id: number, listener: ListenerName, kind: "real" | "proxy") => number,
-  settings: Readonly<Record<string, string | number>>,
-): string {
-  const at = (kind: "real" | "proxy", names: readonly ListenerName[]): string =>
-    names.map((name) => `${name}://127.0.0.1:${portOf(id, name, kind)}`).join(",");
-  const voters = nodeIds.map((voter) => `${voter}@127.0.0.1:${portOf(voter, "CONTROLLER", "proxy")}`);
-  const properties: Record<string, string | number> = {
-    "process.roles": "broker,controller",
-    "node.id": id,
-    listeners: at("real", listenerNames),
-    "advertised.listeners": at("proxy", ["CLIENT", "INTERNAL"]),
+function propertiesOf(node: ChaosNode, cluster: Nodes): Properties {
+  return {
+    listeners: listenerNames.map((name) => `${name}://127.0.0.1:${node.ports[listenerPorts[name]]}`).join(","),
+    "advertised.listeners": `CLIENT://${cluster.addressOf(node, "plain")},INTERNAL://${cluster.addressOf(node, "second")}`,
     "listener.security.protocol.map": listenerNames.map((name) => `${name}:PLAINTEXT`).join(","),
     "inter.broker.listener.name": "INTERNAL",
-    "controller.listener.names": "CONTROLLER",
-    "controller.quorum.voters": voters.join(","),
-    "log.dirs": dataDirectory,
+    "controller.quorum.voters": cluster.voters,
     "default.replication.factor": 3,
     "min.insync.replicas": 2,
     "offsets.topic.replication.factor": 3,
@@ -307,15 +213,5 @@ function propertiesOf(
     "metadata.log.segment.ms": 15_000,
     "metadata.log.max.snapshot.interval.ms": 15_000,
     "metadata.max.retention.ms": 15_000,
-    ...settings,
   };
-  return Object.entries(properties)
-    .map(([name, value]) => `${name}=${value}\n`)
-    .join("");
-}
-
-async function freePorts(count: number): Promise<number[]> {
-  const ports: number[] = [];
-  while (ports.length < count) ports.push(await freePort());
-  return ports;
 }

@@ -34,16 +34,16 @@ test("Apache Kafka follows and leads such a topic, and opens its directories", {
       properties: {},
       firstVoters: null,
     });
-    onTestFinished(async () => void (await Promise.all(plans.map(({ id }) => nodes.kill(id)))));
+    onTestFinished(() => nodes.killAll());
     await nodes.start([1, 2, 3]);
     return nodes;
   };
   const mixed = await start("ours", "ours", "kafka");
-  await using admin = new Admin({ bootstrapServers: mixed.bootstrap });
+  await using admin = new Admin({ bootstrapServers: mixed.bootstrapServers });
   await expect.poll(async () => (await admin.describeCluster()).nodes.length, patiently).toBe(3);
   const configs = { "blumfeld.replication.via": "bucket", "min.insync.replicas": "3" };
   await admin.createTopic({ name: topic, assignments: Array(partitionCount).fill([1, 2, 3]), configs });
-  const load = new NumberingLoad(mixed.bootstrap);
+  const load = new NumberingLoad(mixed.bootstrapServers);
   load.start();
   for (const to of [1, 3, 2, 3, 1]) {
     for (let partition = 0; partition < partitionCount; partition++)
@@ -60,9 +60,9 @@ test("Apache Kafka follows and leads such a topic, and opens its directories", {
   for (let partition = 0; partition < partitionCount; partition++)
     expect(
       unequalReplicas(
-        mixed.nodes.map(({ dataDir }) => dataDir),
+        mixed.nodes.map(({ dataDirectory }) => dataDirectory),
         `${topic}-${partition}`,
       ),
     ).toBe("");
-  expect(await judgeRead((await start("kafka", "kafka", "kafka")).bootstrap, load.sent)).toBe("");
+  expect(await judgeRead((await start("kafka", "kafka", "kafka")).bootstrapServers, load.sent)).toBe("");
 });

@@ -46,15 +46,15 @@ export async function runClusterTools({ keep, say, target, verbose }: Options): 
       );
     };
     await nodes.start(ids);
-    const { dataDir, running } = nodes.node(3);
-    await runPhase("running", nodes.bootstrap, running!.propertiesFile);
-    await running!.halt();
-    await runPhase("stopped", dataDir, running!.propertiesFile);
+    const third = nodes.node(3);
+    await runPhase("running", nodes.bootstrapServers, third.propertiesFile);
+    await third.stop();
+    await runPhase("stopped", third.dataDirectory, third.propertiesFile);
   } catch (error) {
     checks.push({ name: "run", ok: false, why: String(error).replaceAll("\n", " ").slice(0, 1000) });
   } finally {
-    if (verbose) for (const id of ids) say(`node ${id}:\n${nodes.log(id).slice(-2_000)}`);
-    await Promise.all(ids.map((id) => nodes.kill(id)));
+    if (verbose) for (const id of ids) say(`node ${id}:\n${nodes.node(id).log().slice(-2_000)}`);
+    await nodes.killAll();
     if (keep) say(`kept ${directory}`);
     else rmSync(directory, { recursive: true, force: true });
   }

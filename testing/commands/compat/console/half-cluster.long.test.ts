@@ -36,7 +36,7 @@ describe("half a cluster", { timeout: testMsMax }, () => {
   test("check 56: with one of three brokers killed, every page opens, what is missing is named, and the other partitions can be read", async () => {
     await buildPage();
     const nodes = await startBrokers();
-    const bootstrapServers = ids.map((id) => nodes.node(id).running!.bootstrap).join(",");
+    const { bootstrapServers } = nodes;
     {
       await using admin = new Admin({ bootstrapServers });
       await expect.poll(async () => (await admin.describeCluster()).nodes.length, patiently).toBe(3);
@@ -50,7 +50,7 @@ describe("half a cluster", { timeout: testMsMax }, () => {
     const { page, faults } = await openPage(browser, web.url);
     await page.goto(`${web.url}/#/cluster`);
     await page.locator("td .opener").nth(2).waitFor();
-    await nodes.kill(3);
+    await nodes.node(3).kill();
 
     await page
       .locator("tbody tr", { has: page.getByRole("link", { name: "3", exact: true }) })

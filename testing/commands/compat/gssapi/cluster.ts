@@ -50,6 +50,7 @@ export async function runKerberosCluster(options: KerberosClusterOptions): Promi
       directory: join(kdc.folder, `controller-${controller}`),
       firstVoters: null,
       host: "localhost",
+      needsLogin: true,
       properties: propertiesBy(people.brokerJaas),
       jvmArguments: [kdc.jvmArgument],
     },
@@ -57,7 +58,7 @@ export async function runKerberosCluster(options: KerberosClusterOptions): Promi
   const named = (check: Check): Check => ({ ...check, name: `a cluster, its controller ${controller}: ${check.name}` });
   try {
     await nodes.start([1, 2]);
-    const spec: GssapiSpec = { ...people, bootstrap: nodes.bootstrap, port: 0, isKafka: false };
+    const spec: GssapiSpec = { ...people, bootstrap: nodes.bootstrapServers, port: 0, isKafka: false };
     const file = join(kdc.folder, `cluster-${controller}.json`);
     writeFileSync(file, JSON.stringify(spec));
     const tsx = join(projectDir, "node_modules", ".bin", "tsx");
@@ -68,7 +69,7 @@ export async function runKerberosCluster(options: KerberosClusterOptions): Promi
   } catch (error) {
     return [named({ name: "start", ok: false, why: String(error).replaceAll("\n", " ") })];
   } finally {
-    if (verbose) for (const { id } of nodes.nodes) say(nodes.log(id).slice(-4000));
+    if (verbose) for (const { id } of nodes.nodes) say(nodes.node(id).log().slice(-4000));
     await nodes.stopAll();
   }
 }

@@ -42,8 +42,8 @@ class DelayedRun {
   constructor(nodes: MixedNodes, list: Checklist) {
     this.#nodes = nodes;
     this.#list = list;
-    this.#admin = new Admin({ bootstrapServers: nodes.bootstrap, apiTimeoutMs: 30_000 });
-    this.#producer = new Producer({ bootstrapServers: nodes.bootstrap, acks: "all" });
+    this.#admin = new Admin({ bootstrapServers: nodes.bootstrapServers, apiTimeoutMs: 30_000 });
+    this.#producer = new Producer({ bootstrapServers: nodes.bootstrapServers, acks: "all" });
   }
 
   async run(): Promise<void> {
@@ -84,7 +84,7 @@ class DelayedRun {
   async #compactAtKafkas(offset: number): Promise<void> {
     let isDone = false;
     const cleaned = untilCheckpointed(
-      this.#nodes.node(3).dataDir,
+      this.#nodes.node(3).dataDirectory,
       "cleaner-offset-checkpoint",
       `${topic} 0`,
       () => offset,
@@ -112,7 +112,10 @@ class DelayedRun {
 
   /** Reads the values of all records. The value "now", which is written repeatedly, is returned only once. */
   async #read(): Promise<string[]> {
-    await using consumer = new Consumer({ bootstrapServers: this.#nodes.bootstrap, autoOffsetReset: "earliest" });
+    await using consumer = new Consumer({
+      bootstrapServers: this.#nodes.bootstrapServers,
+      autoOffsetReset: "earliest",
+    });
     await consumer.assignTopics([topic]);
     const values: string[] = [];
     for await (const message of consumer.messages({ until: "end" })) values.push(message.valueText() ?? "");
@@ -152,7 +155,7 @@ export async function runDelayed({
     list.note("run", (error instanceof Error ? error.message : String(error)).replaceAll("\n", " ").slice(0, 1000));
   } finally {
     await run?.close();
-    await Promise.all(nodes.nodes.map(({ id }) => nodes.kill(id)));
+    await nodes.killAll();
     rmSync(directory, { recursive: true, force: true });
   }
   for (const check of list.checks) if (!check.ok) say(`FAIL ${check.name}: ${check.why}`);

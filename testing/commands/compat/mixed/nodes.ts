@@ -1,32 +1,26 @@
 // A cluster of Blumfeld and Apache Kafka nodes with the given roles, with static voters or a dynamic quorum.
-import { existsSync } from "node:fs";
-import { join } from "node:path";
+import { mkdirSync, rmSync } from "node:fs";
 import { randomUuid, type Uuid } from "@blumfeld/core/base";
-import { formatStorage, metadataVersionName } from "@blumfeld/core/controller";
-import { FileDisk } from "@blumfeld/host/disk";
+import { metadataVersionName } from "@blumfeld/core/controller";
 import { systemRandom } from "@blumfeld/host/process";
-import { startByCommand } from "../runner/broker.ts";
-import { clusterId, kafkaVersion, metadataVersionOfKafka, type RunningBroker, startKafka } from "../runner/kafka.ts";
-import { freePort } from "../runner/process.ts";
+import { ClusterNode, type Roles } from "../runner/cluster-node.ts";
+import { clusterId, fetchKafkaJars, javaCommand, metadataVersionOfKafka, runKafkaTool } from "../runner/kafka.ts";
+import { NodeCluster } from "../runner/node-cluster.ts";
+import { commonProperties } from "../runner/properties.ts";
 
 export type NodePlan = {
   readonly id: number;
   readonly make: "ours" | "kafka";
-  readonly roles: "broker" | "controller" | "broker,controller";
+  readonly roles: Roles;
   /** Settings of this node alone. */
   readonly properties?: Readonly<Record<string, string | number>>;
 };
 
-type Node = NodePlan & {
-  /** The directory id of the metadata log, which the first voters of a dynamic quorum need. */
-  readonly directoryId: Uuid;
-  readonly port: number;
-  readonly controllerPort: number;
-  readonly dataDir: string;
-  running: RunningBroker | null;
-  /** What this node's earlier processes have printed. */
-  earlierLog: string;
-};
+type Node = ClusterNode &
+  NodePlan & {
+    /** The directory id of the metadata log, which the first voters of a dynamic quorum need. */
+    readonly directoryId: Uuid;
+  };
 
 export type MixedNodesOptions = {
   /** The command line that starts a Blumfeld node, with `{props}` for its properties file. */
@@ -44,148 +38,103 @@ export type MixedNodesOptions = {
   readonly host?: string;
   /** Further JVM arguments for Apache Kafka nodes. */
   readonly jvmArguments?: readonly string[];
+  /** Whether brokers give their metadata only after a login. `start` can then only wait until they respond. */
+  readonly needsLogin?: boolean;
 };
 
 const stopMsMax = 40_000;
-const jvmArguments = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"];
+const jvmArguments = ["-Xmx384m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"];
 
-const isController = (node: NodePlan): boolean => node.roles.includes("controller");
-const isBroker = (node: NodePlan): boolean => node.roles.includes("broker");
-
-export class MixedNodes {
-  readonly nodes: readonly Node[];
-  readonly #command: string;
-  readonly #properties: Readonly<Record<string, string | number>>;
+export class MixedNodes extends NodeCluster<Node> {
+  readonly #options: MixedNodesOptions;
   /** The first voters of a dynamic quorum; null if `controller.quorum.voters` names the voters. */
   readonly #firstVoters: readonly Node[] | null;
-  readonly #releaseArguments: readonly string[];
-  readonly #kafkaVersion: string;
-  readonly #host: string;
-  readonly #jvmArguments: readonly string[];
 
-  private constructor(nodes: readonly Node[], options: MixedNodesOptions, firstVoters: readonly Node[] | null) {
-    this.nodes = nodes;
-    this.#command = options.command;
-    this.#properties = options.properties;
-    this.#firstVoters = firstVoters;
-    this.#kafkaVersion = options.kafkaVersion ?? kafkaVersion;
-    this.#host = options.host ?? "127.0.0.1";
-    this.#jvmArguments = [...jvmArguments, ...(options.jvmArguments ?? [])];
-    const { metadataVersion } = options;
-    this.#releaseArguments =
-      metadataVersion === undefined ? [] : ["--release-version", metadataVersionName(metadataVersion)];
+  private constructor(nodes: Node[], options: MixedNodesOptions) {
+    super(nodes, options.host);
+    this.#options = options;
+    this.#firstVoters = options.firstVoters?.map((id) => this.node(id)) ?? null;
   }
 
   static async prepare(plans: readonly NodePlan[], options: MixedNodesOptions): Promise<MixedNodes> {
     const nodes: Node[] = [];
     for (const plan of plans) {
-      const dataDir = join(options.directory, `node-${plan.id}`);
-      const ports = { port: await freePort(), controllerPort: await freePort() };
-      nodes.push({ ...plan, ...ports, directoryId: randomUuid(systemRandom), dataDir, running: null, earlierLog: "" });
+      const node = await ClusterNode.prepare(options.directory, plan.id, plan);
+      // The folder may be from an earlier cluster, of which only the data must stay.
+      rmSync(node.logFile, { force: true });
+      mkdirSync(node.dataDirectory, { recursive: true });
+      nodes.push(Object.assign(node, plan, { directoryId: randomUuid(systemRandom) }));
     }
-    const firstVoters = options.firstVoters?.map((id) => nodes.find((node) => node.id === id)!) ?? null;
-    const initialVoters = firstVoters?.map(({ controllerPort: port, directoryId, id }) => ({
-      id,
-      directoryId,
-      endpoints: [{ name: "CONTROLLER", host: "127.0.0.1", port }],
-    }));
-    // Only Blumfeld nodes are formatted here, unless their directory is from an earlier cluster. Apache Kafka's storage tool formats the others when they first
-    // start.
-    for (const { dataDir, id, make } of nodes) {
-      if (make !== "ours" || existsSync(join(dataDir, "meta.properties"))) continue;
-      formatStorage({
-        disk: new FileDisk(),
-        random: systemRandom,
-        nowMs: Date.now(),
-        nodeId: id,
-        clusterId,
-        logDirectories: [dataDir],
-        metadataDirectory: dataDir,
-        standalone: null,
-        initialVoters: initialVoters?.some((voter) => voter.id === id) ? initialVoters : null,
-        metadataVersion: options.metadataVersion ?? metadataVersionOfKafka(options.kafkaVersion),
-      });
-    }
-    return new MixedNodes(nodes, options, firstVoters);
-  }
-
-  get bootstrap(): string {
-    return this.nodes
-      .filter(isBroker)
-      .map(({ port }) => `${this.#host}:${port}`)
-      .join(",");
+    const cluster = new MixedNodes(nodes, options);
+    for (const node of nodes) cluster.#configure(node);
+    return cluster;
   }
 
   get brokerIds(): number[] {
-    return this.nodes.filter(isBroker).map(({ id }) => id);
+    return this.brokers.map(({ id }) => id);
   }
 
-  node(id: number): Node {
-    const node = this.nodes.find((one) => one.id === id);
-    if (node === undefined) throw new Error(`there is no node ${id}`);
-    return node;
-  }
-
-  /** Resolves when all of these nodes answer. They start together, because voters need each other before they can answer. */
+  /** Starts these nodes together, and resolves when all brokers that run are registered. */
   async start(ids: readonly number[]): Promise<void> {
-    await Promise.all(ids.map((id) => this.#start(this.node(id))));
+    const nodes = ids.map((id) => this.node(id));
+    await Promise.all(nodes.map((node) => (node.make === "ours" ? this.#launchOurs(node) : this.#launchKafka(node))));
+    await (this.#options.needsLogin === true ? this.untilResponsive() : this.untilRegistered());
   }
 
-  async #start(node: Node): Promise<void> {
-    const { controllerPort, dataDir, port } = node;
-    const broker = isBroker(node) ? [`PLAINTEXT://${this.#host}:${port}`] : [];
-    const controller = isController(node) ? [`CONTROLLER://${this.#host}:${controllerPort}`] : [];
-    const controllers = this.nodes
-      .filter(isController)
-      .map((one) => ({ ...one, at: `${this.#host}:${one.controllerPort}` }));
-    const voters = this.#firstVoters === null ? controllers.map(({ at, id }) => `${id}@${at}`) : [];
-    const bootstrap = this.#firstVoters === null ? [] : controllers.map(({ at }) => at);
-    const properties = {
-      "process.roles": node.roles,
-      "node.id": node.id,
-      "controller.quorum.voters": voters.join(","),
-      "controller.quorum.bootstrap.servers": bootstrap.join(","),
+  #configure(node: Node): void {
+    const broker = node.isBroker ? [`PLAINTEXT://${this.addressOf(node, "plain")}`] : [];
+    const controller = node.isController ? [`CONTROLLER://${this.addressOf(node, "controller")}`] : [];
+    const controllers = this.controllers.map((one) => this.addressOf(one, "controller"));
+    node.configure({
+      ...commonProperties,
+      "controller.quorum.voters": this.#firstVoters === null ? this.voters : "",
+      "controller.quorum.bootstrap.servers": this.#firstVoters === null ? "" : controllers.join(","),
       listeners: [...broker, ...controller].join(","),
       "advertised.listeners": broker.join(","),
-      ...this.#properties,
+      ...this.#options.properties,
       ...node.properties,
-    };
-    const options = { dataDir, port: isBroker(node) ? port : controllerPort, properties };
-    node.running =
-      node.make === "ours"
-        ? await startByCommand(this.#command, options)
-        : await startKafka({
-            version: this.#kafkaVersion,
-            ...options,
-            heap: "384m",
-            jvmArguments: this.#jvmArguments,
-            formatArguments: this.#formatArguments(node),
-          });
+    });
+  }
+
+  #launchOurs(node: Node): void {
+    const { command, kafkaVersion, metadataVersion = metadataVersionOfKafka(kafkaVersion) } = this.#options;
+    const initialVoters = this.#firstVoters?.includes(node)
+      ? this.#firstVoters.map(({ directoryId, id, ports }) => ({
+          id,
+          directoryId,
+          endpoints: [{ name: "CONTROLLER", host: "127.0.0.1", port: ports.controller }],
+        }))
+      : null;
+    if (!node.isFormatted) node.format({ initialVoters, metadataVersion });
+    node.launchLine(command);
+  }
+
+  async #launchKafka(node: Node): Promise<void> {
+    const { jvmArguments: more = [], kafkaVersion } = this.#options;
+    const { classPath, logArguments } = await fetchKafkaJars(kafkaVersion);
+    const format = ["format", "-t", clusterId, "-c", node.propertiesFile, ...this.#formatArguments(node)];
+    if (!node.isFormatted) await runKafkaTool("kafka.tools.StorageTool", format, kafkaVersion);
+    const args = [...jvmArguments, ...more, ...logArguments, "-cp", classPath, "kafka.Kafka", node.propertiesFile];
+    node.launch(javaCommand(), args, { cwd: node.home });
   }
 
   #formatArguments(node: Node): string[] {
     const voters = this.#firstVoters;
-    const release = this.#releaseArguments;
-    if (voters === null || !isController(node)) return [...release];
+    const { metadataVersion } = this.#options;
+    const release = metadataVersion === undefined ? [] : ["--release-version", metadataVersionName(metadataVersion)];
+    if (voters === null || !node.isController) return release;
     if (!voters.includes(node)) return [...release, "--no-initial-controllers"];
-    const named = voters.map((one) => `${one.id}@127.0.0.1:${one.controllerPort}:${one.directoryId}`);
+    const named = voters.map((one) => `${one.id}@127.0.0.1:${one.ports.controller}:${one.directoryId}`);
     return [...release, "--initial-controllers", named.join(",")];
   }
 
   /** Sends SIGTERM, so that a broker hands over its leadership. Returns an empty string if the node ended properly, otherwise what was wrong. */
   async stop(id: number): Promise<string> {
-    const node = this.node(id);
-    if (node.running === null) return "";
-    const { code, killed } = await node.running.halt(stopMsMax);
-    this.#forget(node);
+    const ending = await this.node(id).stop(stopMsMax);
+    if (ending === undefined) return "";
+    const { code, killed } = ending;
     if (killed) return `node ${id} still ran ${stopMsMax / 1000} s after SIGTERM`;
     return code === 0 || code === 143 ? "" : `node ${id}: exit code ${code}`;
-  }
-
-  async kill(id: number): Promise<void> {
-    const node = this.node(id);
-    await node.running?.halt(0);
-    this.#forget(node);
   }
 
   /**
@@ -197,8 +146,8 @@ export class MixedNodes {
     const stopTogether = async (some: readonly Node[]): Promise<void> => {
       wrong.push(...(await Promise.all(some.map(({ id }) => this.stop(id)))));
     };
-    await stopTogether(this.nodes.filter((node) => !isController(node)));
-    const controllers = this.nodes.filter(isController);
+    await stopTogether(this.nodes.filter((node) => !node.isController));
+    const { controllers } = this;
     for (const node of controllers) if (node.make === "kafka") await stopTogether([node]);
     await stopTogether(controllers.filter(({ make }) => make === "ours"));
     return wrong.filter((text) => text !== "");
@@ -207,18 +156,7 @@ export class MixedNodes {
   /** Describes nodes that ended without being stopped. */
   ended(): string[] {
     return this.nodes
-      .filter(({ running }) => running !== null && running.exitCode() !== undefined)
-      .map(({ id, make, running }) => `node ${id} (${make}) ended with exit code ${running?.exitCode()}`);
-  }
-
-  log(id: number): string {
-    const { earlierLog, running } = this.node(id);
-    return earlierLog + (running?.log() ?? "");
-  }
-
-  #forget(node: Node): void {
-    node.earlierLog += node.running?.log() ?? "";
-    node.running?.remove();
-    node.running = null;
+      .filter(({ service }) => service !== null && service.exitCode() !== undefined)
+      .map(({ id, make, service }) => `node ${id} (${make}) ended with exit code ${service?.exitCode()}`);
   }
 }

@@ -66,9 +66,13 @@ class Mixed {
     this.#nodes = nodes;
     this.#list = list;
     this.#say = say;
-    this.#admin = new Admin({ bootstrapServers: nodes.bootstrap, apiTimeoutMs: 30_000, requestTimeoutMs: 5_000 });
-    this.#load = new NumberingLoad(nodes.bootstrap);
-    this.#coordinators = new Coordinators(nodes.bootstrap, this.#admin, partitionCount);
+    this.#admin = new Admin({
+      bootstrapServers: nodes.bootstrapServers,
+      apiTimeoutMs: 30_000,
+      requestTimeoutMs: 5_000,
+    });
+    this.#load = new NumberingLoad(nodes.bootstrapServers);
+    this.#coordinators = new Coordinators(nodes.bootstrapServers, this.#admin, partitionCount);
     this.#voters = new VoterTools(nodes, this.#admin);
   }
 
@@ -97,7 +101,7 @@ class Mixed {
     await this.#step("all in sync", () => this.#inSync(all));
     for (const id of all) {
       await this.#step(`lead: ${id} at the end`, () => this.#lead(id));
-      const wrong = await judgeRead(this.#nodes.bootstrap, this.#load.sent);
+      const wrong = await judgeRead(this.#nodes.bootstrapServers, this.#load.sent);
       this.#list.note(`what ${this.#nameOf(id)} has is what was sent`, wrong);
     }
     for (const [name, wrong] of await this.#coordinators.judge(this.#load.sent)) this.#list.note(name, wrong);
@@ -107,7 +111,7 @@ class Mixed {
       for (const { partition } of await this.#partitionsOf(name)) folders.push(`${name}-${partition}`);
     const { highWatermark } = await this.#admin.describeQuorum();
     this.#list.note("all stop on SIGTERM", (await this.#nodes.stopAll()).join("; "));
-    const dataDirs = all.map((id) => this.#nodes.node(id).dataDir);
+    const dataDirs = all.map((id) => this.#nodes.node(id).dataDirectory);
     for (const folder of folders) this.#list.note(`replicas of ${folder} are equal`, unequalReplicas(dataDirs, folder));
     const metadata = unequalReplicas(dataDirs, metadataFolder, highWatermark);
     this.#list.note("the metadata log is the same on every node", metadata);
@@ -256,7 +260,7 @@ class Mixed {
     await this.#step(`stop ${name} while it leads`, () => this.#nodes.stop(id), true);
     await this.#step(`start ${name} again`, () => this.#nodes.start([id]), true);
     await this.#step(`lead: ${id}`, () => this.#lead(id), true);
-    await this.#step(`kill ${name} while it leads`, () => this.#nodes.kill(id), true);
+    await this.#step(`kill ${name} while it leads`, () => this.#nodes.node(id).kill(), true);
     await this.#step(`start ${name} again`, () => this.#nodes.start([id]), true);
     await this.#step(`in sync again: ${name}`, () => this.#inSync(this.#nodes.brokerIds));
   }
@@ -265,7 +269,7 @@ class Mixed {
     let id = -1;
     await this.#until("a controller is active", async () => {
       id = (await this.#admin.describeQuorum()).leaderId;
-      return id >= 0 && this.#nodes.node(id).running !== null;
+      return id >= 0 && this.#nodes.node(id).service !== null;
     });
     return id;
   }
@@ -306,7 +310,7 @@ class Mixed {
       // always hands its leadership to the same node, but after a kill any node may be elected.
       if (stops % 2 === 0 && stops < controllerStopsMin)
         await this.#step("stop the active controller", () => this.#nodes.stop(id), true);
-      else await this.#step("kill the active controller", () => this.#nodes.kill(id), true);
+      else await this.#step("kill the active controller", () => this.#nodes.node(id).kill(), true);
       await this.#step("another is active", () => this.#activeController());
       await this.#step("start it again", () => this.#nodes.start([id]), true);
       await this.#step("all in sync again", () => this.#inSync(this.#nodes.brokerIds));
@@ -342,9 +346,10 @@ async function runOne(run: MixedRun, { command, kafkaVersion, keep, say, verbose
     say(`${run.name}: ${why}`);
   } finally {
     if (verbose || list.checks.some(({ ok }) => !ok))
-      for (const { id, make } of nodes.nodes) say(`node ${id} (${make}):\n${nodes.log(id).slice(-logTailBytesMax)}`);
+      for (const { id, make } of nodes.nodes)
+        say(`node ${id} (${make}):\n${nodes.node(id).log().slice(-logTailBytesMax)}`);
     await mixed.close();
-    await Promise.all(nodes.nodes.map(({ id }) => nodes.kill(id)));
+    await nodes.killAll();
     if (keep) say(`kept ${directory}`);
     else rmSync(directory, { recursive: true, force: true });
   }

@@ -22,9 +22,9 @@ export class VoterTools {
 
   /** Runs `kafka-metadata-quorum add-controller` with the settings of the running controller. */
   async add(id: number): Promise<void> {
-    const { running } = this.#nodes.node(id);
-    if (running === null) throw new Error(`node ${id} does not run`);
-    await this.#run("MetadataQuorumCommand", ["--command-config", running.propertiesFile, "add-controller"]);
+    const { propertiesFile, service } = this.#nodes.node(id);
+    if (service === null) throw new Error(`node ${id} does not run`);
+    await this.#run("MetadataQuorumCommand", ["--command-config", propertiesFile, "add-controller"]);
   }
 
   /** Removes the voter with `kafka-metadata-quorum remove-controller`. */
@@ -44,7 +44,7 @@ export class VoterTools {
   async #run(tool: string, args: readonly string[]): Promise<void> {
     for (let tries = 1; ; tries++) {
       try {
-        await runKafkaTool(tools + tool, ["--bootstrap-server", this.#nodes.bootstrap, ...args]);
+        await runKafkaTool(tools + tool, ["--bootstrap-server", this.#nodes.bootstrapServers, ...args]);
         return;
       } catch (error) {
         if (tries === toolTriesMax) throw error;

@@ -33,24 +33,28 @@ export async function startNodes(
     properties: { ...runProperties, ...ofThree, ...properties },
     firstVoters: null,
   });
-  await nodes.start(ids);
+  try {
+    await nodes.start(ids);
+  } catch (error) {
+    await nodes.killAll();
+    throw error;
+  }
   const first = nodes.node(1);
-  const { bootstrap, pid, propertiesFile } = first.running!;
-  const running = ids.map((id) => nodes.node(id).running!);
+  const running = ids.map((id) => nodes.node(id).service!);
   const halt = async (): Promise<{ code: number; killed: boolean }> => {
     const wrong = await nodes.stopAll();
     return { code: wrong.length === 0 ? 0 : 1, killed: wrong.some((text) => text.includes("still ran")) };
   };
   return {
-    bootstrap,
-    dataDir: first.dataDir,
-    pid,
-    propertiesFile,
+    bootstrap: nodes.addressOf(first, "plain"),
+    dataDir: first.dataDirectory,
+    pid: running[0]!.pid,
+    propertiesFile: first.propertiesFile,
     exitCode: () => running.map((node) => node.exitCode()).find((code) => code !== undefined),
-    log: () => ids.map((id) => nodes.log(id)).join("\n"),
+    log: () => ids.map((id) => nodes.node(id).log()).join("\n"),
     halt,
     stop: halt,
-    // Does nothing: each node has already removed its own folder, and the data belongs to the caller, who chose `dataDir`.
+    // Does nothing: the nodes' folders belong to the caller, who chose `dataDir`.
     remove: () => {},
   };
 }

@@ -1,7 +1,7 @@
 // Runs the child processes of the compatibility tests. Each leads a process group of its own, so that a deadline or an interrupted run ends it together with
 // everything that it started. Never ends a process that it did not start.
 import { type ChildProcess, spawn } from "node:child_process";
-import { closeSync, openSync } from "node:fs";
+import { appendFileSync, closeSync, openSync } from "node:fs";
 import { createServer, type Server } from "node:net";
 
 const running = new Set<ChildProcess>();
@@ -29,6 +29,16 @@ for (const [signal, code] of [
   process.once(signal, () => process.exit(code));
 }
 
+/** Returns a listener for a stream's text that passes each complete line to `onLine`. */
+function byLines(onLine: (line: string) => void): (text: string) => void {
+  let rest = "";
+  return (text) => {
+    const lines = (rest + text).split("\n");
+    rest = lines.pop() ?? "";
+    for (const line of lines) onLine(line);
+  };
+}
+
 export type CommandOptions = {
   cwd?: string;
   env?: NodeJS.ProcessEnv;
@@ -54,18 +64,13 @@ export function run(command: string, args: readonly string[], options: CommandOp
     running.add(child);
     let output = "";
     let timedOut = false;
-    const gather = () => {
-      let rest = "";
-      return (text: string): void => {
+    for (const stream of [child.stdout, child.stderr]) {
+      stream.setEncoding("utf8").on("data", (text: string) => {
         output += text;
         if (output.length > outputBytesMax) output = output.slice(-outputBytesMax / 2);
-        if (options.onLine === undefined) return;
-        const lines = (rest + text).split("\n");
-        rest = lines.pop() ?? "";
-        for (const line of lines) options.onLine(line);
-      };
-    };
-    for (const stream of [child.stdout, child.stderr]) stream.setEncoding("utf8").on("data", gather());
+      });
+      if (options.onLine !== undefined) stream.on("data", byLines(options.onLine));
+    }
     let timer = setTimeout(() => {
       timedOut = true;
       if (options.graceMs === undefined) return signalGroup(child, "SIGKILL");
@@ -105,22 +110,26 @@ export type Service = {
   /** Sends SIGTERM, and SIGKILL to the whole process group if the process still runs after `graceMs`. Resolves with how it ended. */
   stop(graceMs?: number): Promise<{ code: number; killed: boolean }>;
   kill(): Promise<void>;
-};
+} & Pick<Program, "ended" | "signal">;
+
+export type ServiceOptions = Pick<CommandOptions, "cwd" | "env" | "onLine"> & { logFile: string };
 
 /** Starts a long-running program that writes its output to a file. */
-export function startService(
-  command: string,
-  args: readonly string[],
-  options: { cwd?: string; env?: NodeJS.ProcessEnv; logFile: string },
-): Service {
-  const log = openSync(options.logFile, "a");
+export function startService(command: string, args: readonly string[], options: ServiceOptions): Service {
+  const { logFile, onLine } = options;
+  const log = openSync(logFile, "a");
   const child = spawn(command, args, {
     cwd: options.cwd,
     env: { ...process.env, ...options.env },
-    stdio: ["ignore", log, log],
+    stdio: onLine === undefined ? ["ignore", log, log] : ["ignore", "pipe", "pipe"],
     detached: true,
   });
   closeSync(log);
+  if (onLine !== undefined)
+    for (const stream of [child.stdout!, child.stderr!]) {
+      stream.setEncoding("utf8").on("data", (text: string) => appendFileSync(logFile, text));
+      stream.on("data", byLines(onLine));
+    }
   running.add(child);
   let code: number | undefined;
   const ended = new Promise<number>((resolve) => {
@@ -130,11 +139,13 @@ export function startService(
       resolve(value);
     };
     child.once("error", () => finish(127));
-    child.once("exit", (value) => finish(value ?? 137));
+    child.once("close", (value) => finish(value ?? 137));
   });
   return {
     pid: child.pid ?? -1,
     exitCode: () => code,
+    ended,
+    signal: (signal) => void child.kill(signal),
     async stop(graceMs = 40_000) {
       if (child.pid !== undefined && code === undefined) child.kill("SIGTERM");
       let killed = false;
@@ -179,14 +190,9 @@ export function startProgram(
   const env = { ...process.env, ...options.env };
   const child = spawn(command, args, { cwd: options.cwd, env, stdio: ["pipe", "pipe", "pipe"], detached: true });
   running.add(child);
-  let rest = "";
   let errors = "";
   let code: number | undefined;
-  child.stdout.setEncoding("utf8").on("data", (text: string) => {
-    const lines = (rest + text).split("\n");
-    rest = lines.pop() ?? "";
-    for (const line of lines) options.onLine(line);
-  });
+  child.stdout.setEncoding("utf8").on("data", byLines(options.onLine));
   child.stderr.setEncoding("utf8").on("data", (text: string) => {
     errors = (errors + text).slice(-errorsBytesMax);
   });
@@ -253,6 +259,27 @@ export async function freePort(): Promise<number> {
     const server = await listenOn(port);
     if (server !== null) return new Promise((resolve) => server.close(() => resolve(port)));
   }
+}
+
+/** Searches run one at a time. Two at once would take turns, and neither would get consecutive ports. */
+let lastSearch: Promise<unknown> = Promise.resolve();
+
+/** The first of `count` free ports in a row. */
+export function freePorts(count: number): Promise<number> {
+  const search = lastSearch.then(() => searchPorts(count));
+  lastSearch = Promise.allSettled([search]);
+  return search;
+}
+
+async function searchPorts(count: number): Promise<number> {
+  let first = await freePort();
+  let last = first;
+  while (last - first + 1 < count) {
+    const port = await freePort();
+    if (port !== last + 1) first = port;
+    last = port;
+  }
+  return first;
 }
 
 /**

@@ -2,6 +2,16 @@
 // that waits until a started broker answers.
 import { connect } from "node:net";
 
+/** Null omits a setting. */
+export type Properties = Readonly<Record<string, string | number | boolean | null>>;
+
+export function propertiesText(properties: Properties): string {
+  return Object.entries(properties)
+    .filter(([, value]) => value !== null)
+    .map(([name, value]) => `${name}=${value}\n`)
+    .join("");
+}
+
 export type NodeProperties = {
   port: number;
   controllerPort: number;
@@ -10,31 +20,33 @@ export type NodeProperties = {
   properties?: Readonly<Record<string, string | number>> | undefined;
 };
 
+/** The settings that every run uses unless it overrides them. */
+export const commonProperties = {
+  "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT",
+  "inter.broker.listener.name": "PLAINTEXT",
+  "offsets.topic.replication.factor": 1,
+  "offsets.topic.num.partitions": 4,
+  "transaction.state.log.replication.factor": 1,
+  "transaction.state.log.min.isr": 1,
+  "transaction.state.log.num.partitions": 4,
+  "share.coordinator.state.topic.replication.factor": 1,
+  "share.coordinator.state.topic.min.isr": 1,
+  "group.initial.rebalance.delay.ms": 0,
+};
+
 /** The properties of one combined node, with replication factor 1 everywhere. */
 export function serverProperties(node: NodeProperties): string {
-  const entries: Record<string, string | number> = {
+  return propertiesText({
     "process.roles": "broker,controller",
     "node.id": 1,
     "controller.quorum.voters": `1@127.0.0.1:${node.controllerPort}`,
     listeners: `PLAINTEXT://127.0.0.1:${node.port},CONTROLLER://127.0.0.1:${node.controllerPort}`,
     "advertised.listeners": `PLAINTEXT://127.0.0.1:${node.port}`,
-    "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT",
-    "inter.broker.listener.name": "PLAINTEXT",
     "controller.listener.names": "CONTROLLER",
     "log.dirs": node.dataDir,
-    "offsets.topic.replication.factor": 1,
-    "offsets.topic.num.partitions": 4,
-    "transaction.state.log.replication.factor": 1,
-    "transaction.state.log.min.isr": 1,
-    "transaction.state.log.num.partitions": 4,
-    "share.coordinator.state.topic.replication.factor": 1,
-    "share.coordinator.state.topic.min.isr": 1,
-    "group.initial.rebalance.delay.ms": 0,
+    ...commonProperties,
     ...node.properties,
-  };
-  return `${Object.entries(entries)
-    .map(([key, value]) => `${key}=${value}`)
-    .join("\n")}\n`;
+  });
 }
 
 // ApiVersions version 0, correlation id 7, client id null: the one request that every broker must answer before it knows anything about the client.

@@ -31,7 +31,7 @@ export async function runTransactionAnswers({ keep, say, target }: Options): Pro
   });
   try {
     await nodes.start(ids);
-    const ports = ids.filter((id) => id !== stoppedNode).map((id) => nodes.node(id).port);
+    const ports = ids.filter((id) => id !== stoppedNode).map((id) => nodes.node(id).ports.plain);
     const found = await runMatrix(ports, async () => void (await nodes.stop(stoppedNode)));
     if (process.env.COMPAT_RECORD === "1" && make === "kafka") writeAnswers(found);
     for (const [situation, rows] of readAnswers()) {
@@ -45,7 +45,7 @@ export async function runTransactionAnswers({ keep, say, target }: Options): Pro
   } catch (error) {
     checks.push({ name: "run", ok: false, why: String(error).replaceAll("\n", " ").slice(0, 1000) });
   } finally {
-    await Promise.all(ids.map((id) => nodes.kill(id)));
+    await nodes.killAll();
     if (keep) say(`kept ${directory}`);
     else rmSync(directory, { recursive: true, force: true });
   }

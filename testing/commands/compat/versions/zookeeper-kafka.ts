@@ -54,8 +54,7 @@ export async function startZooKeeperKafka(
     ...properties,
   });
   const both: Service = {
-    pid: service.pid,
-    exitCode: () => service.exitCode(),
+    ...service,
     stop: async (graceMs) => {
       const ended = await service.stop(graceMs);
       await zooKeeper.stop(graceMs);
