@@ -6,10 +6,12 @@ import { dirname, join } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { Admin, Producer } from "@blumfeld/client";
+import { until } from "@blumfeld/testing/support/waiting.ts";
 import { afterEach, beforeEach, expect, test } from "vitest";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..", "..", "..");
 const isBuilt = existsSync(join(root, "dist", "blum.mjs"));
+const patiently = { timeout: 60_000, interval: 200 };
 let folder: string;
 let supervisor: ChildProcess | null = null;
 
@@ -53,14 +55,6 @@ function start(): Promise<Started> {
   });
 }
 
-async function until(what: string, isSo: () => Promise<boolean> | boolean, timeoutMs = 60_000): Promise<void> {
-  const endMs = performance.now() + timeoutMs;
-  while (!(await isSo())) {
-    if (performance.now() > endMs) throw new Error(`not within ${timeoutMs} ms: ${what}`);
-    await new Promise((wake) => setTimeout(wake, 200));
-  }
-}
-
 /** Finds a node's processes by their command lines. */
 async function pidsOf(nodeId: number): Promise<number[]> {
   const { readdirSync, readFileSync } = await import("node:fs");
@@ -90,11 +84,11 @@ test.skipIf(!isBuilt || process.platform !== "linux")(
       const [pid] = await pidsOf(2);
       process.kill(pid!, "SIGKILL");
       for (let index = 30; index < 60; index++) await producer.send({ topic: "orders", value: `${index}` });
-      await until("node 2 runs again", () => first.errors.some((line) => line.includes("node-2 | ready again")));
-      await until("all replicas are in sync again", async () => {
+      await until(() => first.errors.some((line) => line.includes("node-2 | ready again")));
+      await until(async () => {
         const [described] = await admin.describeTopics(["orders"]);
         return described!.partitions.every(({ isr }) => isr.length === 3);
-      });
+      }, patiently);
     } finally {
       await producer.close();
       await admin.close();
@@ -115,6 +109,6 @@ test.skipIf(!isBuilt || process.platform !== "linux")(
     expect(offsets.reduce((sum, { offset }) => sum + Number(offset), 0)).toBe(60);
     // Kill the supervisor, which is the process that has started the nodes. Without it, they must stop by themselves.
     supervisor!.kill("SIGKILL");
-    for (const nodeId of [1, 2, 3]) await until(`node ${nodeId} ends`, async () => (await pidsOf(nodeId)).length === 0);
+    for (const nodeId of [1, 2, 3]) await until(async () => (await pidsOf(nodeId)).length === 0, patiently);
   },
 );

@@ -1,5 +1,6 @@
 // Tests consumer groups against a real broker: each record is handled once while members join and leave.
 import { Admin, Consumer, type ConsumerOptions, Producer } from "@blumfeld/client";
+import { until } from "@blumfeld/testing/support/waiting.ts";
 import { type RunningBroker, startBroker } from "blumfeld";
 import { afterAll, beforeAll, expect, test } from "vitest";
 
@@ -51,14 +52,6 @@ async function produce(topic: string, from: number, to: number): Promise<void> {
   await producer.send(
     Array.from({ length: to - from }, (_, index) => ({ topic, key: `${from + index}`, value: `${from + index}` })),
   );
-}
-
-async function until(condition: () => boolean | Promise<boolean>): Promise<void> {
-  for (let left = 2500; left > 0; left--) {
-    if (await condition()) return;
-    await new Promise((resolve) => setTimeout(resolve, 20));
-  }
-  throw new Error("did not come about within 50 seconds");
 }
 
 test.each(["range", "roundrobin", "cooperative-sticky"])(

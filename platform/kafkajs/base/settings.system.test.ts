@@ -1,5 +1,6 @@
 // Tests settings and calls that kafkajs accepts although its types do not: strings, fractions, null, and no `connect`.
-import { kafkajsCluster, testMsMax, until } from "@blumfeld/testing/suites/client/kafkajs-cluster.ts";
+import { kafkajsCluster, testMsMax } from "@blumfeld/testing/suites/client/kafkajs-cluster.ts";
+import { until } from "@blumfeld/testing/support/waiting.ts";
 import { describe, expect, test } from "vitest";
 import { Kafka, logLevel } from "../index.ts";
 

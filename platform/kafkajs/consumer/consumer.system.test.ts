@@ -4,6 +4,7 @@
 import { Producer } from "@blumfeld/client";
 import { type Subject, startMsMax, startSubject } from "@blumfeld/testing/suites/client/subject.ts";
 import { letTimePass } from "@blumfeld/testing/support/real-time.ts";
+import { until } from "@blumfeld/testing/support/waiting.ts";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { Kafka, logLevel } from "../index.ts";
 import type { Consumer, ConsumerRunConfig } from "../types/consumer.ts";
@@ -44,10 +45,6 @@ async function join(groupId: string, topic: string, config: ConsumerRunConfig, m
   await consumer.subscribe({ topics: [topic], fromBeginning: true });
   await consumer.run(config);
   return consumer;
-}
-
-async function until(condition: () => boolean): Promise<void> {
-  while (!condition()) await new Promise((resolve) => setTimeout(resolve, 5));
 }
 
 test("members come and go: each message is handled once, in order", { timeout: 90_000 }, async () => {

@@ -1,5 +1,6 @@
 // Tests where a consumer starts, and what it does when it is stopped, paused or restarted at an awkward moment.
-import { kafkajsCluster, testMsMax, until } from "@blumfeld/testing/suites/client/kafkajs-cluster.ts";
+import { kafkajsCluster, testMsMax } from "@blumfeld/testing/suites/client/kafkajs-cluster.ts";
+import { until } from "@blumfeld/testing/support/waiting.ts";
 import { describe, expect, test } from "vitest";
 import { deferred } from "../base/deferred.ts";
 import type { Consumer } from "../index.ts";

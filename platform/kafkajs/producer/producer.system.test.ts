@@ -1,5 +1,6 @@
 // Tests that the producer keeps the order of its calls and its transactions whole, also if the program awaits nothing.
-import { kafkajsCluster, testMsMax, until } from "@blumfeld/testing/suites/client/kafkajs-cluster.ts";
+import { kafkajsCluster, testMsMax } from "@blumfeld/testing/suites/client/kafkajs-cluster.ts";
+import { until } from "@blumfeld/testing/support/waiting.ts";
 import { describe, expect, test } from "vitest";
 import { deferred } from "../base/deferred.ts";
 import { CompressionTypes, type Transaction } from "../index.ts";

@@ -2,7 +2,8 @@
 // partitions, and brokers refuse records.
 import { Consumer, Producer } from "@blumfeld/client";
 import { seededRandom } from "@blumfeld/core/base";
-import { until, World } from "@blumfeld/testing/suites/streams/world.ts";
+import { World } from "@blumfeld/testing/suites/streams/world.ts";
+import { until } from "@blumfeld/testing/support/waiting.ts";
 import { expect, test } from "vitest";
 import { StreamsBuilder } from "../index.ts";
 import { resultsOf } from "../test-support/random-run.ts";

@@ -2,7 +2,7 @@
 // writes and the lake is read. At the end, `blum verify` compares all values, and DuckDB counts the rows.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout as delay } from "node:timers/promises";
+import { eventually } from "../../support/waiting.ts";
 import { databasePassword } from "../compat/connect/databases.ts";
 import { cached, projectDir, requireTool } from "../compat/runner/cache.ts";
 import { mustRun } from "../compat/runner/process.ts";
@@ -17,8 +17,7 @@ import { connectTo } from "./sql-client.ts";
 import { applicationName, Waits } from "./waits.ts";
 
 const packages = ["wagtail==8.1.1", "django==5.2.20", "psycopg[binary]==3.3.11"];
-const patienceMs = 300_000;
-const lookPauseMs = 3000;
+const patiently = { timeout: 300_000, interval: 3000 };
 
 /** Returns the folder of its programs. */
 async function fetchWagtail(): Promise<string> {
@@ -54,19 +53,6 @@ async function createProject(folder: string, url: URL): Promise<() => Promise<st
   return () => mustRun(join(programs, "python"), ["manage.py", "migrate", "--no-input"], { cwd: folder });
 }
 
-/** Repeats `assertion` until it passes. */
-async function eventually(assertion: () => Promise<void>): Promise<void> {
-  const deadlineMs = performance.now() + patienceMs;
-  for (;;) {
-    try {
-      return await assertion();
-    } catch (error) {
-      if (performance.now() > deadlineMs) throw error;
-    }
-    await delay(lookPauseMs);
-  }
-}
-
 async function runOn(servers: Servers, isNewest: boolean): Promise<void> {
   const name = isNewest ? "wagtail_newest" : "wagtail";
   await using worker = new SharedWorker(servers, [Number(isNewest)], { isExactlyOnce: false, stopsInCommit: false });
@@ -92,7 +78,7 @@ async function runOn(servers: Servers, isNewest: boolean): Promise<void> {
   await blum("lake", "add", "--database", source.url.href, "--interval", "1", "--set", index);
   await eventually(async () => {
     if (!(await reader.look())) throw new Error("the lake does not get all accounts");
-  });
+  }, patiently);
   reading.start();
   await source.watch.during(async () => {
     const count = (await migrate()).match(/Applying .* OK/g)!.length;
@@ -107,14 +93,14 @@ async function runOn(servers: Servers, isNewest: boolean): Promise<void> {
       const copied = await lakeRowsOf(servers, name, table);
       if (copied.length !== length) throw new Error(`${table} has ${length} rows, and its copy ${copied.length}`);
     }
-  });
+  }, patiently);
   await writing.stop();
   await eventually(async () => {
     await blum("verify", `lake-${name}-tables`);
     const notices = (await worker.client.connectors()).flatMap(({ notices = [] }) => notices);
     if (notices.length > 0) throw new Error(notices.map(noticeLine).join("\n"));
     await blum("lake", "status");
-  });
+  }, patiently);
   await reading.stop();
   const fault = waits.fault ?? writing.failure ?? reading.failure;
   if (fault !== null) throw new Error(fault);

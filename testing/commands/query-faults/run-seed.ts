@@ -4,6 +4,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { Admin, Consumer, Producer } from "@blumfeld/client";
 import { seededRandom } from "@blumfeld/core/base";
 import { KsqlClient } from "@blumfeld/ksql/client";
+import { eventually } from "../../support/waiting.ts";
 import { Server } from "../compat/ksql/server.ts";
 import { projectDir } from "../compat/runner/cache.ts";
 import { run } from "../compat/runner/process.ts";
@@ -21,19 +22,10 @@ const settings = {
 };
 
 const faultCount = 5;
-const patienceMs = 150_000;
+const patiently = { timeout: 150_000, interval: 250 };
 const hourMs = 3_600_000;
 
 const texts = (rows: readonly ResultRow[]): string[] => rows.map((row) => JSON.stringify(row)).sort();
-
-async function eventually(check: () => Promise<void>): Promise<void> {
-  for (const endMs = Date.now() + patienceMs; ; await delay(250))
-    try {
-      return await check();
-    } catch (error) {
-      if (Date.now() > endMs) throw error;
-    }
-}
 
 class Trial {
   readonly trace: string[] = [];
@@ -169,7 +161,7 @@ class Trial {
         queries.map(({ rebuild, state }) => [state, rebuild]),
         [["RUNNING", undefined]],
       );
-    });
+    }, patiently);
     this.#isDisturbed = false;
   }
 
@@ -222,7 +214,7 @@ class Trial {
       assert.deepEqual(texts(await this.#server.rows(`SELECT ${columns} FROM result;`)), expected);
       if (this.#shape.sink === "TABLE")
         assert.equal(await this.#publishedCount(), expected.length, "the rows in the topic");
-    });
+    }, patiently);
   }
 
   async #repair(): Promise<void> {
@@ -232,14 +224,14 @@ class Trial {
       const wanted = notices.filter(({ subject }) => subject !== "skipped");
       assert(wanted.length > 0, "the query has no notice about its topic");
       words = (wanted.findLast(({ repair }) => repair)?.repair ?? "blum ksql rebuild result").split(" ").slice(1);
-    });
+    }, patiently);
     this.#isRepartitioned = this.#needsRepartition;
     if (this.#isRepartitioned) words.push("--set", "blumfeld.ksql.repartition=true");
     this.trace.push(`(${words.slice(0, 2).join(" ")})`);
     const args = [`${projectDir}/bin/blum`, ...words, "--yes", "--allow-loss"];
     const { code, output } = await run(process.execPath, args, {
       env: { BLUM_KSQL: this.#server.url },
-      deadlineMs: patienceMs,
+      deadlineMs: patiently.timeout,
     });
     assert.equal(code, 0, output);
     this.#isDisturbed = false;

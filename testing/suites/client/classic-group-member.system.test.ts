@@ -2,6 +2,7 @@
 // group.
 import { Admin, ClassicGroupMember, Consumer } from "@blumfeld/client";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { until } from "../../support/waiting.ts";
 import { type Subject, startMsMax, startSubject } from "./subject.ts";
 
 let broker: Subject;
@@ -12,10 +13,6 @@ beforeAll(async () => {
   bootstrapServers = broker.bootstrap;
 }, startMsMax);
 afterAll(() => broker.close());
-
-const until = async (isTrue: () => boolean): Promise<void> => {
-  while (!isTrue()) await new Promise((resolve) => setTimeout(resolve, 10));
-};
 
 test("members agree on a protocol, share their work, and hand it over", { timeout: 30_000 }, async () => {
   const admin = new Admin({ bootstrapServers });

@@ -5,6 +5,7 @@ import { startBroker } from "blumfeld";
 import fc from "fast-check";
 import * as theirs from "kafkajs";
 import { expect, test } from "vitest";
+import { until } from "../../support/waiting.ts";
 
 const metadata = Array.from({ length: 17 }, (_, partitionId) => ({
   partitionErrorCode: 0,
@@ -73,9 +74,6 @@ test("a service moves over process by process: one group has members of both", {
     await consumer.run({ eachMessage: async ({ message }) => void seen.push(String(message.value)) });
     stops.push(() => consumer.disconnect());
   }
-  const until = async (condition: () => boolean): Promise<void> => {
-    while (!condition()) await new Promise((resolve) => setTimeout(resolve, 10));
-  };
   await until(() => shares.every(({ length }) => length === 2));
   expect(shares.flat().sort()).toEqual([0, 1, 2, 3]);
 

@@ -1,14 +1,10 @@
 // A cluster of the test kit for one test of @blumfeld/kafkajs. The cluster and its clients are closed after the test.
 import { type ConsumerConfig, Kafka, type KafkaConfig, logLevel, type ProducerConfig } from "@blumfeld/kafkajs";
 import { startCluster } from "@blumfeld/testkit";
-import { onTestFinished, vi } from "vitest";
+import { onTestFinished } from "vitest";
 import { keepsOldRecords } from "../../support/eager-housekeeping.ts";
 
 export const testMsMax = 120_000;
-
-export function until(condition: () => unknown): Promise<unknown> {
-  return vi.waitUntil(condition, { timeout: testMsMax, interval: 10 });
-}
 
 export async function kafkajsCluster(config: Partial<KafkaConfig> = {}) {
   const cluster = await startCluster({ properties: keepsOldRecords });

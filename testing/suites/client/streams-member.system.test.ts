@@ -6,6 +6,7 @@ import { ClusterClient } from "@blumfeld/client/connection/cluster-client.ts";
 import { ApiKey } from "@blumfeld/core/protocol";
 import { afterAll, test as anyTest, beforeAll, expect } from "vitest";
 import { letTimePass } from "../../support/real-time.ts";
+import { until } from "../../support/waiting.ts";
 import { isOlderKafka, type Subject, startMsMax, startSubject } from "./subject.ts";
 
 const test = anyTest.skipIf(isOlderKafka);
@@ -28,9 +29,6 @@ afterAll(async () => {
   await broker.close();
 });
 
-const until = async (isTrue: () => boolean): Promise<void> => {
-  while (!isTrue()) await new Promise((resolve) => setTimeout(resolve, 10));
-};
 const counting = {
   subtopologies: [{ id: "0", sourceTopics: ["lines"], changelogTopics: [{ name: "counts-changelog" }] }],
 };

@@ -8,7 +8,7 @@ import { KafkaStreams, type KafkaStreamsOptions, StreamsBuilder } from "@blumfel
 import { startCluster, type TestCluster } from "@blumfeld/testkit";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { letTimePass } from "../../support/real-time.ts";
-import { until } from "./world.ts";
+import { until } from "../../support/waiting.ts";
 
 const text = { key: string(), value: string() };
 const timeout = 60_000;

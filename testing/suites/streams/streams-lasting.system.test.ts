@@ -4,7 +4,8 @@ import { TcpNetwork } from "@blumfeld/host/transport";
 import { StreamsBuilder } from "@blumfeld/streams";
 import { expect, test } from "vitest";
 import { lineLogger } from "../../support/line-logger.ts";
-import { until, World } from "./world.ts";
+import { until } from "../../support/waiting.ts";
+import { World } from "./world.ts";
 
 const text = { key: string(), value: string() };
 const timeout = 120_000;

@@ -3,7 +3,8 @@ import { Producer, string } from "@blumfeld/client";
 import { type StateRestoreListener, StreamsBuilder } from "@blumfeld/streams";
 import { expect, test } from "vitest";
 import { openTransaction } from "../../support/open-transaction.ts";
-import { until, World } from "./world.ts";
+import { until } from "../../support/waiting.ts";
+import { World } from "./world.ts";
 
 const text = { key: string(), value: string() };
 const world = new World();

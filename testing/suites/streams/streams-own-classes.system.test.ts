@@ -9,7 +9,8 @@ import {
   StreamsBuilder,
 } from "@blumfeld/streams";
 import { expect, test } from "vitest";
-import { until, World } from "./world.ts";
+import { until } from "../../support/waiting.ts";
+import { World } from "./world.ts";
 
 const text = { key: string(), value: string() };
 const world = new World();

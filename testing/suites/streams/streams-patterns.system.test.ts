@@ -2,7 +2,8 @@
 import { Producer, string } from "@blumfeld/client";
 import { type OffsetReset, StreamsBuilder } from "@blumfeld/streams";
 import { expect, test } from "vitest";
-import { until, World } from "./world.ts";
+import { until } from "../../support/waiting.ts";
+import { World } from "./world.ts";
 
 const text = { key: string(), value: string() };
 const timeout = 60_000;

@@ -4,7 +4,8 @@ import { silentLogger } from "@blumfeld/host/logging";
 import { systemClock } from "@blumfeld/host/process";
 import { type KafkaStreams, StreamsBuilder, type Topology } from "@blumfeld/streams";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { until, World } from "./world.ts";
+import { until } from "../../support/waiting.ts";
+import { World } from "./world.ts";
 
 const text = { key: string(), value: string() };
 const timeout = 120_000;

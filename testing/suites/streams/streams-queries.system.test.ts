@@ -3,7 +3,8 @@ import { Producer, type Serde, string } from "@blumfeld/client";
 import { type KafkaStreams, SessionWindows, type StorePage, StreamsBuilder, TimeWindows } from "@blumfeld/streams";
 import { expect, test } from "vitest";
 import { freePort } from "../../commands/compat/runner/process.ts";
-import { until, World } from "./world.ts";
+import { until } from "../../support/waiting.ts";
+import { World } from "./world.ts";
 
 const text = { key: string(), value: string() };
 const timeout = 60_000;

@@ -13,7 +13,8 @@ import {
 } from "@blumfeld/streams";
 import { expect, test } from "vitest";
 import { letTimePass } from "../../support/real-time.ts";
-import { until, World } from "./world.ts";
+import { until } from "../../support/waiting.ts";
+import { World } from "./world.ts";
 
 const text = { key: string(), value: string() };
 const timeout = 60_000;

@@ -7,7 +7,8 @@ import { Producer } from "@blumfeld/client";
 import { StreamsBuilder } from "@blumfeld/streams";
 import { build } from "esbuild";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { until, World } from "./world.ts";
+import { until } from "../../support/waiting.ts";
+import { World } from "./world.ts";
 
 const timeout = 60_000;
 const world = new World();

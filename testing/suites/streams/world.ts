@@ -62,7 +62,3 @@ export class World {
     rmSync(this.#directory, { recursive: true });
   }
 }
-
-export async function until(isTrue: () => boolean): Promise<void> {
-  while (!isTrue()) await new Promise((resolve) => setTimeout(resolve, 10));
-}

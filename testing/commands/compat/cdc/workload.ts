@@ -7,6 +7,7 @@ import { Admin, Consumer } from "@blumfeld/client";
 import { startConnect } from "@blumfeld/connect";
 import { connectors } from "@blumfeld/connectors";
 import { goldenLines, goldenPath } from "../../../golden/index.ts";
+import { until } from "../../../support/waiting.ts";
 import type { WrittenRecord } from "./shown-records.ts";
 
 export interface WorkloadOptions {
@@ -62,7 +63,7 @@ export async function runWorkload(options: WorkloadOptions): Promise<WrittenReco
         const topic = `${configs[connector]!["topic.prefix"]}.${stepTable}`;
         const isThere = async (): Promise<boolean> =>
           (await readTopics(bootstrap, [topic])).some(({ value }) => value?.includes(`"name":"${text}"`));
-        await until(isThere, () => `${connector} has not sent the step ${text}`);
+        await until(isThere, { what: `${connector} has not sent the step ${text}`, timeout: waitMsMax, interval: 100 });
       }
     };
     let sql: string[] = [];
@@ -89,7 +90,7 @@ export async function runWorkload(options: WorkloadOptions): Promise<WrittenReco
             // Bob.
             return records.some(({ value }) => /"snapshot":"last"|"name":"Bob"/.test(value ?? ""));
           };
-          await until(isDone, () => `the snapshot of ${connector} does not end`);
+          await until(isDone, { what: `the snapshot of ${connector} does not end`, timeout: waitMsMax, interval: 100 });
           live.push(connector);
           await step(`begin ${connector}`, [connector]);
         }
@@ -108,11 +109,6 @@ export async function runWorkload(options: WorkloadOptions): Promise<WrittenReco
   } finally {
     await worker.close();
   }
-}
-
-async function until(isDone: () => Promise<boolean>, problem: () => string): Promise<void> {
-  for (const endMs = performance.now() + waitMsMax; !(await isDone()); await delay(100))
-    if (performance.now() > endMs) throw new Error(problem());
 }
 
 async function untilQuiet(bootstrap: string, prefixes: readonly string[]): Promise<void> {

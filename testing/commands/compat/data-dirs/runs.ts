@@ -6,7 +6,6 @@
 import { cpSync, existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { formatStorage } from "@blumfeld/core/controller";
 import { FileDisk } from "@blumfeld/host/disk";
 import { systemRandom } from "@blumfeld/host/process";
@@ -14,6 +13,7 @@ import { dataDirs } from "../../../golden/index.ts";
 import { openArchive } from "../../../suites/data-dirs/archive.ts";
 import { type Expected, readExpected } from "../../../suites/data-dirs/expected.ts";
 import { observePartition } from "../../../suites/data-dirs/observe.ts";
+import { poll } from "../../../support/waiting.ts";
 import { WireConnection } from "../../../support/wire/index.ts";
 import { Checklist } from "../members/cluster.ts";
 import { startByCommand } from "../runner/broker.ts";
@@ -166,12 +166,8 @@ async function passOn(start: Start, dataDir: string, list: Checklist, say: Optio
 
 /** Repeats the check until it returns an empty string or the time is over. Returns its last result. */
 async function untilEmpty(wrongNow: () => Promise<string>): Promise<string> {
-  const untilMs = performance.now() + settleMsMax;
-  for (;;) {
-    const wrong = await wrongNow().catch((error: unknown) => String(error));
-    if (wrong === "" || performance.now() > untilMs) return wrong;
-    await sleep(500);
-  }
+  const look = (): Promise<string> => wrongNow().catch(String);
+  return poll(look, (wrong) => wrong === "", { timeout: settleMsMax, interval: 500 });
 }
 
 /**

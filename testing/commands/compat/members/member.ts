@@ -1,5 +1,7 @@
 // One member process of a run that kills and pauses members: the lines that it reported, and what was done to it. All processes use the machine's clock, so
 // events of several members can be ordered.
+
+import { until as waitUntil } from "../../../support/waiting.ts";
 import type { Program as Command } from "../runner/client.ts";
 import { type Program, startProgram } from "../runner/process.ts";
 
@@ -112,11 +114,7 @@ export async function until(
   holds: () => boolean | Promise<boolean>,
   why: () => string = () => "",
 ): Promise<void> {
-  const untilMs = performance.now() + msMax;
-  while (!(await holds())) {
-    if (performance.now() > untilMs) throw new Error(`${what}: not within ${msMax / 1000} s; ${why()}`);
-    await new Promise((wake) => setTimeout(wake, 50));
-  }
+  await waitUntil(holds, { what: () => `${what}; ${why()}`, timeout: msMax, interval: 50 });
 }
 
 export const sleep = (ms: number): Promise<void> => new Promise((wake) => setTimeout(wake, ms));

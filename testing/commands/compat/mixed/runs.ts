@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Admin, type PartitionDescription } from "@blumfeld/client";
+import { until } from "../../../support/waiting.ts";
 import { Checklist } from "../members/cluster.ts";
 import { judge } from "../runner/checks.ts";
 import type { ClientReport } from "../runner/report.ts";
@@ -164,19 +165,18 @@ class Mixed {
   }
 
   async #until(what: string, holds: () => Promise<boolean>): Promise<void> {
-    const untilMs = performance.now() + waitMsMax;
     let why = "";
-    for (;;) {
+    const attempt = async (): Promise<boolean> => {
       try {
-        if (await holds()) return;
+        if (await holds()) return true;
       } catch (error) {
         why = `: ${error instanceof Error ? error.message : String(error)}`;
       }
       const ended = this.#nodes.ended();
       if (ended.length > 0) throw new Error(ended.join("; "));
-      if (performance.now() > untilMs) throw new Error(`not within ${waitMsMax / 1000} s: ${what}${why}`);
-      await sleep(100);
-    }
+      return false;
+    };
+    await until(attempt, { what: () => what + why, timeout: waitMsMax, interval: 100 });
   }
 
   async #create(ids: readonly number[]): Promise<void> {

@@ -3,17 +3,13 @@ import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 import { once } from "node:events";
 import { connect } from "node:net";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
+import { until as waitUntil } from "../../../support/waiting.ts";
 
 /** Emulated machines are up to thirty times slower. */
 const waitMsMax = 300_000;
 
 export async function until(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
-  const deadlineMs = performance.now() + waitMsMax;
-  while (!(await holds())) {
-    if (performance.now() > deadlineMs) throw new Error(`after ${waitMsMax / 1000} s, it is not true that ${what}`);
-    await sleep(250);
-  }
+  await waitUntil(holds, { what, timeout: waitMsMax, interval: 250 });
 }
 
 function isListening(port: number): Promise<boolean> {
