@@ -1,14 +1,14 @@
 // Runs the single-file executable without Node.js on the PATH and without node_modules. The release workflow runs this
 // file on each system, and names the executable that it has built in BLUMFELD_TESTED_EXECUTABLE.
-import { execFile, spawn } from "node:child_process";
+import { execFile } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
+import { StartedProcess } from "@blumfeld/testing/support/started-process.ts";
 import { buildSync } from "esbuild";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { consolePageFiles } from "../package/console-page.ts";
@@ -34,23 +34,19 @@ afterAll(() => rmSync(folder, { recursive: true, force: true, maxRetries: 20 }))
 async function start(...args: string[]) {
   const cwd = mkdtempSync(join(folder, "home-"));
   const env = { PATH: "/nowhere", HOME: cwd, TMPDIR: cwd, TEMP: cwd, LOCALAPPDATA: folder };
-  const child = spawn(blum, ["start", "--listen", "127.0.0.1:0", "--json", ...args], { cwd, env });
-  const closed = once(child, "close");
-  const end = async (signal: NodeJS.Signals): Promise<number | null> => {
-    child.kill(signal);
-    return (await closed)[0];
-  };
-  onTestFinished(async () => void (await end("SIGTERM")), slowly.timeout);
   const lines: Record<string, string>[] = [];
-  let log = "";
-  child.stderr.on("data", (text) => {
-    log += text;
+  const started = new StartedProcess(blum, ["start", "--listen", "127.0.0.1:0", "--json", ...args], {
+    cwd,
+    env,
+    onLine: (line, stream) => stream === "stdout" && lines.push(JSON.parse(line)),
   });
-  createInterface({ input: child.stdout }).on("line", (line) => lines.push(JSON.parse(line)));
+  const end = (signal: NodeJS.Signals) => started.end(signal);
+  onTestFinished(async () => void (await end("SIGTERM")), slowly.timeout);
+  const log = (): string => started.errors.map((line) => `${line}\n`).join("");
   const printed = async (field: string, service?: string): Promise<string> => {
     const find = () => lines.find((line) => line.service === service && field in line)?.[field];
-    await expect.poll(() => find() !== undefined || child.exitCode !== null || log, patiently).toBe(true);
-    return find() ?? expect.fail(`blum start has ended:\n${log}`);
+    await expect.poll(() => find() !== undefined || !started.isRunning || log(), patiently).toBe(true);
+    return find() ?? expect.fail(`blum start has ended:\n${log()}`);
   };
   const bootstrap = await printed("bootstrap");
   const run = async (words: readonly string[], input = ""): Promise<string> => {
@@ -58,7 +54,7 @@ async function start(...args: string[]) {
     running.child.stdin!.end(input);
     return (await running).stdout;
   };
-  return { bootstrap, end, home: cwd, log: () => log, run, urlOf: (service: string) => printed("url", service) };
+  return { bootstrap, end, home: cwd, log, run, urlOf: (service: string) => printed("url", service) };
 }
 
 test("it has a version, and the licences of what is in it", slowly, async () => {

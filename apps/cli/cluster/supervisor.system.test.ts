@@ -1,11 +1,11 @@
 // Runs `blum start --brokers 3` with the bundled command: kills one node, stops all with one signal, and checks that no process is left.
-import { type ChildProcess, spawn } from "node:child_process";
+
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { Admin, Producer } from "@blumfeld/client";
+import { type StartedProcess, spawnBlum } from "@blumfeld/testing/support/started-process.ts";
 import { until } from "@blumfeld/testing/support/waiting.ts";
 import { afterEach, beforeEach, expect, test } from "vitest";
 
@@ -13,46 +13,20 @@ const root = join(dirname(fileURLToPath(import.meta.url)), "..", "..", "..");
 const isBuilt = existsSync(join(root, "dist", "blum.mjs"));
 const patiently = { timeout: 60_000, interval: 200 };
 let folder: string;
-let supervisor: ChildProcess | null = null;
+let supervisor: StartedProcess | null = null;
 
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), "blumfeld-brokers-"));
 });
 afterEach(() => {
-  supervisor?.kill("SIGKILL");
+  supervisor?.signal("SIGKILL");
   rmSync(folder, { recursive: true, force: true });
 });
 
-interface Started {
-  readonly bootstrap: string;
-  readonly errors: string[];
-  readonly ended: Promise<number | null>;
-}
-
-function start(): Promise<Started> {
-  const args = [
-    join(root, "bin", "blum"),
-    "start",
-    "--brokers",
-    "3",
-    "--data",
-    folder,
-    "--listen",
-    "127.0.0.1:0",
-    "--json",
-  ];
-  const child = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "pipe"] });
-  supervisor = child;
-  const errors: string[] = [];
-  createInterface({ input: child.stderr! }).on("line", (line) => errors.push(line));
-  const ended = new Promise<number | null>((resolve) => child.once("exit", (code) => resolve(code)));
-  return new Promise((resolve, reject) => {
-    createInterface({ input: child.stdout! }).on("line", (line) => {
-      const { bootstrap } = JSON.parse(line) as { bootstrap: string };
-      resolve({ bootstrap, errors, ended });
-    });
-    void ended.then((code) => reject(new Error(`ended with ${code}: ${errors.join("\n")}`)));
-  });
+async function start() {
+  supervisor = spawnBlum(["start", "--brokers", "3", "--data", folder, "--listen", "127.0.0.1:0", "--json"]);
+  const { bootstrap } = JSON.parse(await supervisor.line()) as { bootstrap: string };
+  return { bootstrap, errors: supervisor.errors, lines: supervisor.lines, ended: supervisor.exited };
 }
 
 /** Finds a node's processes by their command lines. */
@@ -94,9 +68,10 @@ test.skipIf(!isBuilt || process.platform !== "linux")(
       await admin.close();
     }
     first.errors.length = 0;
-    supervisor!.kill("SIGTERM");
+    supervisor!.signal("SIGTERM");
     expect(await first.ended).toBe(0);
     expect(first.errors).toEqual([]);
+    for (const line of first.lines) expect(() => JSON.parse(line)).not.toThrow();
     for (const nodeId of [1, 2, 3]) expect(await pidsOf(nodeId)).toEqual([]);
 
     const again = await start();
@@ -108,7 +83,7 @@ test.skipIf(!isBuilt || process.platform !== "linux")(
     await reader.close();
     expect(offsets.reduce((sum, { offset }) => sum + Number(offset), 0)).toBe(60);
     // Kill the supervisor, which is the process that has started the nodes. Without it, they must stop by themselves.
-    supervisor!.kill("SIGKILL");
+    supervisor!.signal("SIGKILL");
     for (const nodeId of [1, 2, 3]) await until(async () => (await pidsOf(nodeId)).length === 0, patiently);
   },
 );

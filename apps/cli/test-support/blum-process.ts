@@ -1,13 +1,10 @@
 // Runs the built `blum` as a user does, for tests of commands that start processes of their own.
-import { execFile, spawn } from "node:child_process";
+import { execFile } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createInterface } from "node:readline";
-import { fileURLToPath } from "node:url";
+import { blumPath, spawnBlum } from "@blumfeld/testing/support/started-process.ts";
 import { onTestFinished } from "vitest";
-
-const program = fileURLToPath(new URL("../../../bin/blum", import.meta.url));
 
 export function temporaryFolder(): string {
   const folder = mkdtempSync(join(tmpdir(), "blumfeld-start-"));
@@ -22,28 +19,16 @@ export const holderOf = (directory: string): number =>
 /** Resolves with standard output and standard error together. */
 export function blum(...args: string[]): Promise<string> {
   return new Promise((resolve) =>
-    execFile(process.execPath, [program, ...args], (_, out, error) => resolve(out + error)),
+    execFile(process.execPath, [blumPath, ...args], (_, out, error) => resolve(out + error)),
   );
 }
 
-/** Resolves with the ready line of `blum start`, and rejects with its standard error if it ends before that. */
+/** Resolves with the ready line of `blum start`, and rejects with its output if it ends before that. */
 export async function blumStart(...args: string[]) {
-  const child = spawn(process.execPath, [program, "start", "--json", "--no-console", ...args]);
-  const errors: string[] = [];
-  createInterface({ input: child.stderr }).on("line", (line) => errors.push(line));
-  const ended = new Promise<number | null>((resolve) => child.once("close", resolve));
-  const end = (signal: NodeJS.Signals = "SIGTERM") => {
-    child.kill(signal);
-    return ended;
-  };
+  const started = spawnBlum(["start", "--json", "--no-console", ...args]);
+  const end = (signal?: NodeJS.Signals) => started.end(signal);
   onTestFinished(async () => void (await end()), 60_000);
-  const lines: string[] = [];
-  const line = await new Promise<string>((resolve, reject) => {
-    createInterface({ input: child.stdout }).on("line", (text) => {
-      lines.push(text);
-      if (text.includes('"ready":true')) resolve(text);
-    });
-    void ended.then(() => reject(new Error(errors.join("\n"))));
-  });
+  const line = await started.line((text) => text.includes('"ready":true'));
+  const { errors, lines } = started;
   return { ...(JSON.parse(line) as { bootstrap: string; metricsUrl: string }), errors, lines, end };
 }

@@ -1,10 +1,12 @@
 // Measures how long a broker takes to start, in a process of its own and inside a running program, and what an idle broker costs.
-import { spawn } from "node:child_process";
+
 import { mkdtempSync, rmSync } from "node:fs";
 import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { spawnBlum } from "../../support/started-process.ts";
+import { until } from "../../support/waiting.ts";
 import { freePort, mustRun } from "../compat/runner/process.ts";
 import type { Figure } from "./measure.ts";
 import { cpuSeconds, residentMegabytes } from "./process-figures.ts";
@@ -34,29 +36,17 @@ async function startOnce(idleSeconds: number): Promise<[seconds: number, rss: nu
   // Start the broker without this variable. If it is set, Node.js 20 first reads a file with certificates, which takes 50 ms.
   const { NODE_EXTRA_CA_CERTS: _, ...env } = process.env;
   const startedMs = performance.now();
-  const child = spawn(
-    process.execPath,
-    [join(projectDir, "bin", "blum"), "start", "--data", join(directory, "data"), "--listen", `127.0.0.1:${port}`],
-    {
-      stdio: "ignore",
-      env,
-    },
-  );
-  const exited = new Promise<void>((resolve) => child.once("exit", () => resolve()));
+  const child = spawnBlum(["start", "--data", join(directory, "data"), "--listen", `127.0.0.1:${port}`], { env });
   try {
-    while (!(await accepts(port))) {
-      if (performance.now() - startedMs > 20_000) throw new Error("the broker was not there after 20 s");
-      await new Promise((wake) => setTimeout(wake, 2));
-    }
+    await until(() => accepts(port), { timeout: 20_000, interval: 2 });
     const seconds = (performance.now() - startedMs) / 1000;
     await new Promise((wake) => setTimeout(wake, 3000));
-    const cpuBefore = cpuSeconds(child.pid!);
+    const cpuBefore = cpuSeconds(child.pid);
     await new Promise((wake) => setTimeout(wake, idleSeconds * 1000));
-    const cpuPercent = ((cpuSeconds(child.pid!) - cpuBefore) / idleSeconds) * 100;
-    return [seconds, residentMegabytes(child.pid!), cpuPercent];
+    const cpuPercent = ((cpuSeconds(child.pid) - cpuBefore) / idleSeconds) * 100;
+    return [seconds, residentMegabytes(child.pid), cpuPercent];
   } finally {
-    child.kill("SIGTERM");
-    await exited;
+    await child.end();
     rmSync(directory, { recursive: true, force: true });
   }
 }

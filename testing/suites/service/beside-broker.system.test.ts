@@ -1,25 +1,25 @@
 // Tests `blum start --with echo`, bundled as the published command is: the service is a process beside the broker, is started again when it dies, and ends with
 // the broker.
-import { type ChildProcess, spawn } from "node:child_process";
+
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { request } from "node:https";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { Admin, adminOptionsFromProperties } from "@blumfeld/client";
 import { parseProperties } from "@blumfeld/core/model/settings";
 import { parseJaas } from "@blumfeld/core/security";
 import { type BuildOptions, build } from "esbuild";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
+import { StartedProcess } from "../../support/started-process.ts";
 
 const root = join(fileURLToPath(import.meta.url), "..", "..", "..", "..");
 // The bundle is written inside the project, so that it finds the packages that it does not contain.
 mkdirSync(join(root, "node_modules"), { recursive: true });
 const bundle = mkdtempSync(join(root, "node_modules", ".with-echo-"));
 const folder = mkdtempSync(join(tmpdir(), "blumfeld-with-"));
-let blum: ChildProcess | null = null;
+let blum: StartedProcess | null = null;
 
 beforeAll(async () => {
   const optionsFile = new URL("../../../tools/build/bundle-options.mjs", import.meta.url).href;
@@ -27,7 +27,7 @@ beforeAll(async () => {
   const entryPoints = { blum: join(root, "testing", "support", "service", "blum-with-echo.ts") };
   await build({ ...bundleOptions, absWorkingDir: root, entryPoints, outdir: bundle });
 }, 120_000);
-afterEach(() => blum?.kill("SIGKILL"));
+afterEach(() => blum?.signal("SIGKILL"));
 afterAll(() => {
   for (const path of [bundle, folder]) rmSync(path, { recursive: true, force: true });
 });
@@ -39,35 +39,17 @@ interface Line {
   readonly secureDirectory?: string;
 }
 
-interface Started {
-  readonly errors: string[];
-  readonly ended: Promise<number | null>;
+function start(...args: readonly string[]) {
+  const words = [join(bundle, "blum.mjs"), "start", "--listen", "127.0.0.1:0", "--json", ...args];
+  const started = new StartedProcess(process.execPath, words, { cwd: folder });
+  blum = started;
+  let readCount = 0;
   /** Resolves with the next line in which the command says that something is ready. */
-  next(): Promise<Line>;
-}
-
-function start(...args: readonly string[]): Started {
-  const child = spawn(
-    process.execPath,
-    [join(bundle, "blum.mjs"), "start", "--listen", "127.0.0.1:0", "--json", ...args],
-    {
-      cwd: folder,
-      stdio: ["ignore", "pipe", "pipe"],
-    },
-  );
-  blum = child;
-  const errors: string[] = [];
-  createInterface({ input: child.stderr }).on("line", (line) => errors.push(line));
-  const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
-  return {
-    errors,
-    ended: new Promise((resolve) => child.once("exit", (code) => resolve(code))),
-    async next() {
-      const { done, value } = await lines.next();
-      if (done === true) throw new Error(`it ended: ${errors.join("\n")}`);
-      return JSON.parse(value) as Line;
-    },
+  const next = async (): Promise<Line> => {
+    const wanted = readCount++;
+    return JSON.parse(await started.line((_, index) => index === wanted));
   };
+  return { errors: started.errors, ended: started.exited, next };
 }
 
 const isAlive = (id: number): boolean => {
@@ -98,7 +80,7 @@ test("the service dies and comes back, the broker lives on, and one signal ends 
   await using admin = new Admin({ bootstrapServers: bootstrap! });
   expect((await admin.describeCluster()).nodes).toHaveLength(1);
   const service = await processOf(second.url!);
-  blum!.kill("SIGTERM");
+  blum!.signal("SIGTERM");
   expect(await ended).toBe(0);
   expect(isAlive(service)).toBe(false);
 });
@@ -107,7 +89,7 @@ test("the service ends when the broker is killed", { timeout: 60_000 }, async ()
   const { next } = start("--memory", "--with", "echo");
   await next();
   const service = await processOf((await next()).url!);
-  blum!.kill("SIGKILL");
+  blum!.signal("SIGKILL");
   await expect.poll(() => isAlive(service), { timeout: 20_000 }).toBe(false);
 });
 
@@ -116,7 +98,7 @@ test("a service that does not stop is killed after its shutdown.graceful.ms", as
   await next();
   const service = await processOf((await next()).url!);
   process.kill(service, "SIGSTOP");
-  blum!.kill("SIGINT");
+  blum!.signal("SIGINT");
   expect(await ended).toBe(0);
   expect(isAlive(service)).toBe(false);
   await expect.poll(() => errors.join("\n")).toContain("has not stopped within echo.shutdown.graceful.ms=200");
@@ -160,7 +142,7 @@ test("beside three brokers it knows all of them", { timeout: 180_000 }, async ()
   expect((await fetch(`${url}/lines`, { method: "POST", body: "one" })).status).toBe(201);
   await using admin = new Admin(adminOptionsFromProperties({ "bootstrap.servers": bootstrap! }).options);
   expect((await admin.listTopics()).map(({ name }) => name)).toContain("lines");
-  blum!.kill("SIGTERM");
+  blum!.signal("SIGTERM");
   expect(await ended).toBe(0);
 });
 

@@ -1,11 +1,10 @@
 // Runs `blum start --with …` as a user does in a terminal, and learns everything from what it prints. Other `blum`
 // commands get only the variables that it tells the user to export, so they never reach a broker that somebody else
 // runs on a default port.
-import { execFile, spawn } from "node:child_process";
+import { execFile } from "node:child_process";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { createInterface } from "node:readline";
-import { stripVTControlCharacters } from "node:util";
+import { StartedProcess } from "../started-process.ts";
 
 /** The password that `blum user set` gives. */
 export const newUsersPassword = "password-of-a-new-user";
@@ -52,28 +51,26 @@ export async function startCommand(blum: string, folder: string, args: readonly 
   const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith("BLUM_")));
   env.BLUM_PASSWORD = newUsersPassword;
   env.XDG_CONFIG_HOME = join(folder, ".config");
-  const child = spawn(process.execPath, [blum, "start", ...args], { cwd: folder, env, detached: true });
-  const ended = new Promise<number | null>((resolve) => child.once("close", resolve));
   const urls = {} as Record<ServiceName, string>;
   let output = "";
   let bootstrap = "";
-  child.stderr.on("data", (text) => {
-    output += text;
+  const onLine = (line: string, stream: string): void => {
+    output += `${line}\n`;
+    if (stream !== "stdout") return;
+    const [, title = "", address = ""] = /^(.*) ready on (\S+)/.exec(line) ?? [];
+    if (title.startsWith("blumfeld")) bootstrap = address;
+    for (const name of Object.keys(titles) as ServiceName[]) if (titles[name] === title) urls[name] = address;
+    if (!line.startsWith("  export ")) return;
+    for (const [, name, quoted, plain] of line.matchAll(/ (BLUM_\w+)=(?:'([^']*)'|(\S+))/g))
+      env[name!] = quoted ?? plain;
+  };
+  const started = new StartedProcess(process.execPath, [blum, "start", ...args], {
+    cwd: folder,
+    env,
+    detached: true,
+    onLine,
   });
-  await new Promise<void>((resolve, reject) => {
-    void ended.then((code) => reject(new Error(`blum start has ended with ${code}:\n${output}`)));
-    createInterface({ input: child.stdout }).on("line", (coloured) => {
-      const line = stripVTControlCharacters(coloured);
-      output += `${line}\n`;
-      const [, title = "", address = ""] = /^(.*) ready on (\S+)/.exec(line) ?? [];
-      if (title.startsWith("blumfeld")) bootstrap = address;
-      for (const name of Object.keys(titles) as ServiceName[]) if (titles[name] === title) urls[name] = address;
-      if (!line.startsWith("  export ")) return;
-      for (const [, name, quoted, plain] of line.matchAll(/ (BLUM_\w+)=(?:'([^']*)'|(\S+))/g))
-        env[name!] = quoted ?? plain;
-      resolve();
-    });
-  });
+  await started.line((line) => line.startsWith("  export "));
   return {
     bootstrap,
     urls,
@@ -88,10 +85,9 @@ export async function startCommand(blum: string, folder: string, args: readonly 
       }),
     processes: () => new Map(lockHoldersIn(folder)),
     end(how) {
-      if (child.exitCode !== null || child.signalCode !== null) return ended;
-      if (how === "Ctrl+C") process.kill(-child.pid!, "SIGINT");
-      else child.kill(how);
-      return ended;
+      if (how !== "Ctrl+C") return started.end(how);
+      if (started.isRunning) process.kill(-started.pid, "SIGINT");
+      return started.closed;
     },
   };
 }

@@ -1,31 +1,17 @@
 // A broker in a process of its own, whose housekeeping runs at once.
-import { spawn } from "node:child_process";
-import { once } from "node:events";
+
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createInterface } from "node:readline";
 import type { ClientOptions } from "@blumfeld/client";
-import { blum } from "../service-process.ts";
+import { spawnBlum } from "../../../support/started-process.ts";
 
 /** Runs `blum` with `--json`, and resolves with its first line. */
 export async function startBlum(words: readonly string[], cwd: string, variables: Record<string, string> = {}) {
-  const child = spawn(process.execPath, [blum, ...words, "--json", "--log-level", "error"], {
-    cwd,
-    env: { ...process.env, ...variables },
-    stdio: ["ignore", "pipe", "inherit"],
-  });
-  const exited = once(child, "exit");
-  const first = await createInterface({ input: child.stdout })[Symbol.asyncIterator]().next();
-  if (first.done === true) throw new Error(`blum ${words.join(" ")} ended before it was ready`);
-  return {
-    pid: child.pid!,
-    ready: JSON.parse(first.value) as { readonly bootstrap: string; readonly url: string },
-    async [Symbol.asyncDispose]() {
-      child.kill("SIGTERM");
-      await exited;
-    },
-  };
+  const env = { ...process.env, ...variables };
+  const started = spawnBlum([...words, "--json", "--log-level", "error"], { cwd, env, showsErrors: true });
+  const ready = JSON.parse(await started.line()) as { readonly bootstrap: string; readonly url: string };
+  return Object.assign(started, { ready });
 }
 
 export async function startBrokerProcess({ isSecure = false } = {}) {

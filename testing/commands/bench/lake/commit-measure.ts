@@ -1,7 +1,6 @@
 // The CPU time that a worker and a catalog need for one small commit, in a young table and in an old one. The sink has
 // the options of `blum lake add --interval 1`, but commits without waiting, so that an hour of its life takes minutes.
-import { spawn } from "node:child_process";
-import { once } from "node:events";
+
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -9,8 +8,8 @@ import { setTimeout as delay } from "node:timers/promises";
 import { sinkOptions } from "@blumfeld/cli/lake/add.ts";
 import { Admin, Producer } from "@blumfeld/client";
 import { startBroker } from "blumfeld";
+import { spawnBlum } from "../../../support/started-process.ts";
 import { startWorker } from "../../compat/connect/workers.ts";
-import { projectDir } from "../../compat/runner/cache.ts";
 import { freePort } from "../../compat/runner/process.ts";
 import type { Figure } from "../measure.ts";
 import { cpuSeconds } from "../process-figures.ts";
@@ -29,22 +28,9 @@ const commitMsMax = 60_000;
 export async function startCatalogProcess(bootstrap: string, warehouse: string) {
   const port = await freePort();
   const words = ["catalog", "start", "--bootstrap", bootstrap, "--port", `${port}`, "--set", `warehouse=${warehouse}`];
-  const child = spawn(process.execPath, [join(projectDir, "bin", "blum"), ...words, "--log-level", "error"], {
-    stdio: ["ignore", "pipe", "inherit"],
-  });
-  const ended = once(child, "close");
-  await Promise.race([
-    once(child.stdout, "data"),
-    ended.then(([code]) => Promise.reject(new Error(`blum catalog start has ended with ${code}`))),
-  ]);
-  return {
-    pid: child.pid!,
-    url: `http://127.0.0.1:${port}`,
-    async [Symbol.asyncDispose](): Promise<void> {
-      child.kill();
-      await ended;
-    },
-  };
+  const started = spawnBlum([...words, "--log-level", "error"], { showsErrors: true });
+  await started.line();
+  return Object.assign(started, { url: `http://127.0.0.1:${port}` });
 }
 
 /** `options`: further ones for `blum lake add --set`. */

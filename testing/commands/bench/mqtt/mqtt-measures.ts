@@ -3,9 +3,9 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
+import { spawnBlum } from "../../../support/started-process.ts";
 import { fetchMosquitto } from "../../compat/mqtt/mosquitto.ts";
-import { projectDir } from "../../compat/runner/cache.ts";
-import { freePort, startProgram, startService } from "../../compat/runner/process.ts";
+import { freePort, startService } from "../../compat/runner/process.ts";
 import type { Figure } from "../measure.ts";
 import { residentMegabytes } from "../process-figures.ts";
 import { startSubject } from "../subject.ts";
@@ -37,25 +37,9 @@ export async function measureMqtt(isQuick: boolean): Promise<number[]> {
   const config = join(folder, "mosquitto.conf");
   writeFileSync(config, `listener ${otherPort} 127.0.0.1\nallow_anonymous true\nmax_queued_messages 0\n`);
   const other = startService(mosquitto.server, ["-c", config], { logFile: join(folder, "mosquitto.log") });
-  let isReady = (): void => {};
-  const ready = new Promise<void>((resolve) => {
-    isReady = resolve;
-  });
-  const command = [
-    join(projectDir, "bin", "blum"),
-    "mqtt",
-    "start",
-    "-b",
-    subject.broker.bootstrap,
-    "--port",
-    String(port),
-  ];
-  const gateway = startProgram(process.execPath, command, { onLine: () => isReady() });
+  const gateway = spawnBlum(["mqtt", "start", "-b", subject.broker.bootstrap, "--port", String(port)]);
   try {
-    await Promise.race([
-      ready,
-      gateway.ended.then(() => Promise.reject(new Error(`the gateway did not start: ${gateway.errors()}`))),
-    ]);
+    await gateway.line();
     await throughput(port, messages / 10);
     await throughput(otherPort, messages / 10);
     const own = await throughput(port, messages);
@@ -72,8 +56,7 @@ export async function measureMqtt(isQuick: boolean): Promise<number[]> {
     connections.close();
     return [own, own / others, ownMs, othersMs, megabytes];
   } finally {
-    gateway.signal("SIGTERM");
-    await gateway.ended;
+    await gateway.end();
     await other.kill();
     await subject.stop();
     rmSync(folder, { recursive: true, force: true });

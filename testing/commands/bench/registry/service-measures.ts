@@ -1,16 +1,15 @@
 // Measures the Schema Registry as a service: how fast it answers compared with a bare Node.js server, and how it starts on a topic with 100,000 schemas.
-import { type ChildProcess, spawn } from "node:child_process";
+
 import { dirname, join } from "node:path";
-import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { Admin, Producer } from "@blumfeld/client";
+import { blumPath, StartedProcess } from "../../../support/started-process.ts";
 import { mustRun } from "../../compat/runner/process.ts";
 import { type Figure, median } from "../measure.ts";
 import { cpuSeconds, residentMegabytes } from "../process-figures.ts";
 import { startSubject } from "../subject.ts";
 
 const here = dirname(fileURLToPath(import.meta.url));
-const blum = join(here, "..", "..", "..", "..", "bin", "blum");
 const program = (name: string): string => join(here, "programs", name);
 
 /** How many schemas the registry has at its start. The limits for the time and the memory of the start apply only to the large number. */
@@ -32,23 +31,11 @@ export function serviceFigures(isQuick: boolean): readonly Figure[] {
   ];
 }
 
-interface Started {
-  readonly child: ChildProcess;
-  /** The first line that the started program printed. It prints this line when it is ready. */
-  readonly line: string;
-  stop(): Promise<void>;
-}
-
-async function start(...args: readonly string[]): Promise<Started> {
-  const child = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "inherit"] });
-  const exited = new Promise<void>((resolve) => child.once("exit", () => resolve()));
-  const first = await createInterface({ input: child.stdout })[Symbol.asyncIterator]().next();
-  if (first.done === true) throw new Error(`${args[0]} ended before it was ready`);
-  const stop = async (): Promise<void> => {
-    child.kill("SIGTERM");
-    await exited;
-  };
-  return { child, line: first.value, stop };
+/** Starts a program of Node.js, and waits for its first line, which it prints when it is ready. */
+async function start(...args: readonly string[]): Promise<StartedProcess> {
+  const started = new StartedProcess(process.execPath, args, { showsErrors: true });
+  await started.line();
+  return started;
 }
 
 const schemaOf = (number: number): string =>
@@ -85,15 +72,15 @@ export async function measureService(isQuick: boolean, command: string | undefin
     const { bootstrap } = broker.broker;
     await fillTopic(bootstrap, isQuick ? schemaCounts.quick : schemaCounts.whole);
     const startedMs = performance.now();
-    const registry = await start(blum, "registry", "start", "--bootstrap", bootstrap, "--port", "0", "--json");
+    const registry = await start(blumPath, "registry", "start", "--bootstrap", bootstrap, "--port", "0", "--json");
     const startSeconds = (performance.now() - startedMs) / 1000;
-    const startCpuSeconds = cpuSeconds(registry.child.pid!);
-    const memory = residentMegabytes(registry.child.pid!);
-    const { url } = JSON.parse(registry.line) as { url: string };
+    const startCpuSeconds = cpuSeconds(registry.pid);
+    const memory = residentMegabytes(registry.pid);
+    const { url } = JSON.parse(await registry.line()) as { url: string };
     const path = "/schemas/ids/1";
     const bare = await start(program("bare-server.mjs"), await (await fetch(url + path)).text());
     try {
-      const ports = [new URL(url).port, bare.line];
+      const ports = [new URL(url).port, await bare.line()];
       const output = await mustRun(process.execPath, [
         program("http-load.mjs"),
         path,
@@ -108,7 +95,7 @@ export async function measureService(isQuick: boolean, command: string | undefin
       const ratio = median(rounds.map(([ours, theirs]) => ours / theirs));
       return [median(rounds.map(([ours]) => ours)), ratio, startSeconds, startCpuSeconds, memory];
     } finally {
-      await Promise.all([registry.stop(), bare.stop()]);
+      await Promise.all([registry.end(), bare.end()]);
     }
   } finally {
     await broker.stop();
