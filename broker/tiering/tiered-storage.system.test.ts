@@ -103,6 +103,18 @@ async function untilLocal(on: DataCluster, id: number, countMax = 1): Promise<vo
   });
 }
 
+/** Gives broker 2 a replica, and waits until it is in sync. */
+async function addFollower(on: DataCluster): Promise<void> {
+  on.decide((context) =>
+    alterPartitionReassignments(context, {
+      timeoutMs: 1_000,
+      allowReplicationFactorChange: true,
+      topics: [{ name: "t", partitions: [{ partitionIndex: 0, replicas: [1, 2] }] }],
+    }),
+  );
+  await until("the follower is in sync", () => on.image.topics.partition("t", 0)!.isr.length === 2);
+}
+
 async function listed(client: FixtureClient, timestamp: number): Promise<[offset: number, epoch: number]> {
   const partitions = [{ partitionIndex: 0, timestamp, currentLeaderEpoch: -1 }];
   const answer = await client.ask(ApiKey.ListOffsets, 11, { replicaId: -1, topics: [{ name: "t", partitions }] });
@@ -276,14 +288,7 @@ test("a new follower goes on behind what is in remote storage, and leads with al
   await append(on, 1, 100);
   await untilLocal(on, 1);
   const start1 = on.log(1, "t").localLogStartOffset;
-  on.decide((context) =>
-    alterPartitionReassignments(context, {
-      timeoutMs: 1_000,
-      allowReplicationFactorChange: true,
-      topics: [{ name: "t", partitions: [{ partitionIndex: 0, replicas: [1, 2] }] }],
-    }),
-  );
-  await until("the follower is in sync", () => on.image.topics.partition("t", 0)!.isr.length === 2);
+  await addFollower(on);
   const followed = on.log(2, "t");
   expect([followed.logStartOffset, followed.localLogStartOffset]).toEqual([0, start1]);
   await until("both metadata partitions can be read without broker 1", () =>
@@ -318,14 +323,7 @@ test.each([
     const { localLogStartOffset } = led.log!;
     expect(localLogStartOffset).toBeGreaterThan(0);
     expect(localLogStartOffset).toBeLessThan(tieredEnd());
-    on.decide((context) =>
-      alterPartitionReassignments(context, {
-        timeoutMs: 1_000,
-        allowReplicationFactorChange: true,
-        topics: [{ name: "t", partitions: [{ partitionIndex: 0, replicas: [1, 2] }] }],
-      }),
-    );
-    await until("the follower is in sync", () => on.image.topics.partition("t", 0)!.isr.length === 2);
+    await addFollower(on);
     const followed = on.log(2, "t");
     expect(followed.logStartOffset).toBe(0);
     expect(followed.localLogStartOffset).toBe(isAfterTiered ? tieredEnd() : localLogStartOffset);
@@ -365,14 +363,7 @@ test.each([
       ? Promise.resolve(untagged as never)
       : request(to, key, ...rest),
   );
-  on.decide((context) =>
-    alterPartitionReassignments(context, {
-      timeoutMs: 1_000,
-      allowReplicationFactorChange: true,
-      topics: [{ name: "t", partitions: [{ partitionIndex: 0, replicas: [1, 2] }] }],
-    }),
-  );
-  await until("the follower is in sync", () => on.image.topics.partition("t", 0)!.isr.length === 2);
+  await addFollower(on);
   const followed = on.log(2, "t");
   expect([followed.logStartOffset, followed.localLogStartOffset]).toEqual([
     led.logStartOffset,

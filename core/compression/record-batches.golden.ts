@@ -3,7 +3,8 @@
 
 import { goldenObjects, missingGolden } from "@blumfeld/testing/golden";
 import { describe, expect, test } from "vitest";
-import { batchDamage, type LogRecord, RecordBatchBuilder, RecordBatchView } from "../model/index.ts";
+import { batchDamage, RecordBatchBuilder, RecordBatchView } from "../model/index.ts";
+import { asGolden, type GoldenRecord } from "../model/test-support/golden-record.ts";
 import {
   batchRecordsBytes,
   batchRecordsBytesAsync,
@@ -31,14 +32,6 @@ function recompressBatch(
 
 const recording = "protocol/record-batches.jsonl";
 
-interface GoldenRecord {
-  offset: string;
-  timestamp: string;
-  key: string | null;
-  value: string | null;
-  headers: [string, string | null][];
-}
-
 interface GoldenBatch {
   compression: string;
   timestampType: string;
@@ -51,16 +44,6 @@ const batches: GoldenBatch[] = goldenObjects<GoldenBatch>(recording).filter((lin
 const outputBytesMax = 1 << 20;
 const node = zstdNodeLibrary();
 const zstdLibraries: Codec[] = [zstdOn(zstdPackageLibrary), ...(node === null ? [] : [zstdOn(() => node)])];
-
-function asGolden(record: LogRecord): GoldenRecord {
-  return {
-    offset: String(record.offset),
-    timestamp: String(record.timestamp),
-    key: record.key?.toString("hex") ?? null,
-    value: record.value?.toString("hex") ?? null,
-    headers: record.headers.map((header) => [header.key, header.value?.toString("hex") ?? null]),
-  };
-}
 
 function goldenRecords(batch: RecordBatchView): unknown {
   const records = readBatchRecords(batch, { outputBytesMax });

@@ -11,7 +11,6 @@ import {
   cursorHeaders,
   endTxnMarkerValue,
   iterateBatches,
-  type LogRecord,
   parseControlKey,
   parseEndTxnMarker,
   RecordBatchBuilder,
@@ -19,16 +18,9 @@ import {
   RecordCursor,
   readRecords,
 } from "./index.ts";
+import { asGolden, type GoldenRecord } from "./test-support/golden-record.ts";
 
 const recording = "protocol/record-batches.jsonl";
-
-interface GoldenRecord {
-  offset: string;
-  timestamp: string;
-  key: string | null;
-  value: string | null;
-  headers: [string, string | null][];
-}
 
 interface GoldenBatch {
   compression: string;
@@ -61,16 +53,6 @@ const batches = lines.filter((line): line is GoldenBatch => "compression" in lin
 const plain = batches.filter((batch) => batch.compression === "none");
 const controls = lines.filter((line): line is GoldenControl => "control" in line);
 const codecs = ["none", "gzip", "snappy", "lz4", "zstd"];
-
-function asGolden(record: LogRecord): GoldenRecord {
-  return {
-    offset: String(record.offset),
-    timestamp: String(record.timestamp),
-    key: record.key?.toString("hex") ?? null,
-    value: record.value?.toString("hex") ?? null,
-    headers: record.headers.map((header) => [header.key, header.value?.toString("hex") ?? null]),
-  };
-}
 
 describe.skipIf(missingGolden(recording))("Kafka's record batches", () => {
   test.skipIf(!isOwnGolden(recording))("all kinds are there", () => {

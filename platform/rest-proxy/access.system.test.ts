@@ -3,6 +3,7 @@ import { Admin } from "@blumfeld/client";
 import { startRegistry } from "@blumfeld/registry";
 import type { RunningService } from "@blumfeld/service";
 import { type Subject, startMsMax, startSubject } from "@blumfeld/testing/suites/client/subject.ts";
+import { plainLogins } from "@blumfeld/testing/support/plain-logins.ts";
 import { type RestAnswer, RestClient } from "@blumfeld/testing/support/service/rest-client.ts";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { startRestProxy } from "./index.ts";
@@ -19,11 +20,7 @@ beforeAll(async () => {
   const table = Object.entries(users).map(([name, password]) => `user_${name}="${password}"`);
   const own = `${loginModule} required username="proxy" password="${users.proxy}"`;
   broker = await startSubject({
-    "listener.security.protocol.map": "PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT",
-    "inter.broker.listener.name": "PLAINTEXT",
-    "sasl.mechanism.inter.broker.protocol": "PLAIN",
-    "sasl.enabled.mechanisms": "PLAIN",
-    "listener.name.plaintext.plain.sasl.jaas.config": `${own} ${table.join(" ")};`,
+    ...plainLogins(`${own} ${table.join(" ")};`),
     "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
     "super.users": "User:proxy;User:ANONYMOUS",
     "group.initial.rebalance.delay.ms": 0,

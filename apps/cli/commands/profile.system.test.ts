@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { CommandRow } from "@blumfeld/terminal/command-row";
 import { processIo } from "@blumfeld/terminal/io";
+import { plainLogins } from "@blumfeld/testing/support/plain-logins.ts";
 import { type BlumRun, runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
 import { type RunningBroker, startBroker } from "blumfeld";
 import type { Command } from "commander";
@@ -23,11 +24,7 @@ beforeAll(async () => {
     storage: "memory",
     port: 0,
     properties: {
-      "listener.security.protocol.map": "PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT",
-      "inter.broker.listener.name": "PLAINTEXT",
-      "sasl.mechanism.inter.broker.protocol": "PLAIN",
-      "sasl.enabled.mechanisms": "PLAIN",
-      "listener.name.plaintext.plain.sasl.jaas.config": `${login} required user_admin="${secret}";`,
+      ...plainLogins(`${login} required user_admin="${secret}";`),
     },
   });
   open = await startBroker({ storage: "memory", port: 0 });

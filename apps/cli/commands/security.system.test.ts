@@ -2,6 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { plainLogins } from "@blumfeld/testing/support/plain-logins.ts";
 import { type BlumRun, runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
 import { type RunningBroker, startBroker } from "blumfeld";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -24,11 +25,7 @@ beforeAll(async () => {
     storage: "memory",
     port: 0,
     properties: {
-      "listener.security.protocol.map": "PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT",
-      "inter.broker.listener.name": "PLAINTEXT",
-      "sasl.mechanism.inter.broker.protocol": "PLAIN",
-      "sasl.enabled.mechanisms": "PLAIN,SCRAM-SHA-512",
-      "listener.name.plaintext.plain.sasl.jaas.config": `${plain} required user_admin="admin-secret";`,
+      ...plainLogins(`${plain} required user_admin="admin-secret";`, "PLAIN,SCRAM-SHA-512"),
       "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
       "super.users": "User:admin",
     },

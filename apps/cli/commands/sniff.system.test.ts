@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { Admin, Consumer, Producer } from "@blumfeld/client";
 import type { CliIo } from "@blumfeld/terminal/io";
 import { authority } from "@blumfeld/testing/suites/security/certificates.ts";
+import { plainLogins } from "@blumfeld/testing/support/plain-logins.ts";
 import { runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
 import { type RunningBroker, type RunningCluster, startBroker, startCluster } from "blumfeld";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
@@ -134,11 +135,7 @@ test("no password, token or key is shown, whatever is done with them", { timeout
     storage: "memory",
     port: 0,
     properties: {
-      "listener.security.protocol.map": "PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT",
-      "inter.broker.listener.name": "PLAINTEXT",
-      "sasl.mechanism.inter.broker.protocol": "PLAIN",
-      "sasl.enabled.mechanisms": "PLAIN,SCRAM-SHA-256",
-      "listener.name.plaintext.plain.sasl.jaas.config": `${login} required user_admin="${passwords.admin}";`,
+      ...plainLogins(`${login} required user_admin="${passwords.admin}";`, "PLAIN,SCRAM-SHA-256"),
       "delegation.token.secret.key": "something",
     },
   });

@@ -2,6 +2,7 @@
 import { Admin } from "@blumfeld/client";
 import { type Subject, startMsMax, startSubject } from "@blumfeld/testing/suites/client/subject.ts";
 import { ConsoleClient } from "@blumfeld/testing/support/console/console-client.ts";
+import { plainLogins } from "@blumfeld/testing/support/plain-logins.ts";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Session } from "../contract/index.ts";
 import { startConsole } from "../index.ts";
@@ -16,11 +17,7 @@ beforeAll(async () => {
   const table = Object.entries(users).map(([name, password]) => `user_${name}="${password}"`);
   const own = `${loginModule} required username="console" password="${users.console}"`;
   broker = await startSubject({
-    "listener.security.protocol.map": "PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT",
-    "inter.broker.listener.name": "PLAINTEXT",
-    "sasl.mechanism.inter.broker.protocol": "PLAIN",
-    "sasl.enabled.mechanisms": "PLAIN",
-    "listener.name.plaintext.plain.sasl.jaas.config": `${own} ${table.join(" ")};`,
+    ...plainLogins(`${own} ${table.join(" ")};`),
     "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
     "super.users": "User:console;User:ANONYMOUS",
   });

@@ -3,12 +3,10 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Consumer, Producer } from "@blumfeld/client";
-import { FileDisk } from "@blumfeld/host/disk";
-import { silentLogger } from "@blumfeld/host/logging";
-import { systemClock, systemRandom, systemTimers } from "@blumfeld/host/process";
 import { startSubject } from "@blumfeld/testing/suites/client/subject.ts";
 import { expect, test } from "vitest";
-import { type Execution, SqlEngine, type StatementRunner } from "../session/index.ts";
+import type { Execution, SqlEngine, StatementRunner } from "../session/index.ts";
+import { plainEngine } from "../session/test-support/plain-engine.ts";
 
 async function withEngine(
   work: (run: (sql: string) => Promise<unknown[][]>, folder: string, bootstrap: string) => Promise<void>,
@@ -16,16 +14,7 @@ async function withEngine(
   const folder = mkdtempSync(join(tmpdir(), "sql-connectors-"));
   const broker = await startSubject({});
   const { bootstrap } = broker;
-  const engine = new SqlEngine({
-    ofConnect: [],
-    directory: join(folder, "jobs"),
-    disk: new FileDisk(),
-    clock: systemClock,
-    timers: systemTimers,
-    random: systemRandom,
-    logger: silentLogger,
-    print() {},
-  });
+  const engine = plainEngine({ directory: join(folder, "jobs") });
   const runner: StatementRunner = engine.openRunner();
   try {
     await work(async (sql) => resultOf(await runner.execute(sql), engine), folder, bootstrap);

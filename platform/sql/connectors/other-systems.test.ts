@@ -4,12 +4,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connectors } from "@blumfeld/connectors";
 import { openSqlite, type SqliteFile } from "@blumfeld/connectors/jdbc/dialect/sqlite-driver.ts";
-import { FileDisk } from "@blumfeld/host/disk";
-import { silentLogger } from "@blumfeld/host/logging";
-import { systemClock, systemRandom, systemTimers } from "@blumfeld/host/process";
 import { SearchDouble } from "@blumfeld/testing/support/connect/search-double.ts";
 import { expect, test } from "vitest";
-import { type Execution, SqlEngine } from "../session/index.ts";
+import type { Execution, SqlEngine } from "../session/index.ts";
+import { plainEngine } from "../session/test-support/plain-engine.ts";
 
 interface Subject {
   readonly engine: SqlEngine;
@@ -19,16 +17,7 @@ interface Subject {
 
 async function withEngine(work: (subject: Subject) => Promise<void>): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), "sql-systems-"));
-  const engine = new SqlEngine({
-    ofConnect: connectors,
-    directory: null,
-    disk: new FileDisk(),
-    clock: systemClock,
-    timers: systemTimers,
-    random: systemRandom,
-    logger: silentLogger,
-    print() {},
-  });
+  const engine = plainEngine({ ofConnect: connectors });
   const runner = engine.openRunner();
   try {
     await work({ engine, folder, run: (sql) => runner.execute(sql) });

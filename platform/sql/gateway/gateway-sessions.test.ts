@@ -1,11 +1,10 @@
 import { PlatformAcls } from "@blumfeld/core/security";
-import { FileDisk } from "@blumfeld/host/disk";
 import { silentLogger } from "@blumfeld/host/logging";
-import { systemClock, systemRandom, systemTimers } from "@blumfeld/host/process";
 import { Budget } from "@blumfeld/service";
 import { UserRights } from "@blumfeld/service/rights/user-rights.ts";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { SqlEngine } from "../session/engine.ts";
+import type { SqlEngine } from "../session/engine.ts";
+import { plainEngine } from "../session/test-support/plain-engine.ts";
 import { GatewaySessions, submit } from "./gateway-sessions.ts";
 
 const unused = (): never => expect.unreachable();
@@ -16,16 +15,7 @@ let sessions: GatewaySessions;
 const budget = new Budget({ what: "things", setting: "limit", countMax: 1, nextStep: "Wait" });
 
 beforeEach(() => {
-  engine = new SqlEngine({
-    ofConnect: [],
-    directory: null,
-    disk: new FileDisk(),
-    clock: systemClock,
-    timers: systemTimers,
-    random: systemRandom,
-    logger: silentLogger,
-    print() {},
-  });
+  engine = plainEngine();
   sessions = new GatewaySessions({
     openRunner: (settings) => engine.openRunner(settings),
     rights: { of: async () => new UserRights(null, true, new PlatformAcls([])), refusal: unused, watch: unused },

@@ -156,8 +156,8 @@ interface Runs {
   start(more: Partial<JobRunOptions>): JobRun;
 }
 
-function runs(store = new MemoryStore()): Runs {
-  const random = seededRandom(1);
+function runs(store = new MemoryStore(), seed = 1): Runs {
+  const random = seededRandom(seed);
   const host: ConnectorHost = {
     logger,
     timers: systemTimers,
@@ -287,35 +287,11 @@ test("a job that fails again and again ends with the result of one that never do
   const expected = new Map<number, number>();
   for (let id = 1; id <= rowCount; id++) expected.set(id % groupCount, (expected.get(id % groupCount) ?? 0) + id);
   for (let seed = 1; seed <= 3; seed++) {
-    const random = seededRandom(seed);
     const system = new OtherSystem(seed);
-    const store = new MemoryStore();
-    const host: ConnectorHost = {
-      logger,
-      timers: systemTimers,
-      now: () => systemClock.wallMs(),
-      random: () => random.fraction(),
-      timeZone: "UTC",
-      print() {},
-      dropped() {},
-      changed() {},
-    };
-    const options: Omit<JobRunOptions, "plan"> = {
-      name: "sums",
-      store,
-      forms: plainOnly,
-      openSource: ({ columns, table }) => datagen.source!(table, columns, host),
-      openSink: () => system.sink(),
-      host,
-      clock: systemClock,
-      timers: systemTimers,
-      logger,
-      checkpointIntervalMs: 5,
-      idleTimeoutMs: 0,
-    };
+    const { start } = runs(new MemoryStore(), seed);
     for (let run = 0; run < 20; run++) {
       try {
-        await new JobRun({ ...options, plan: sums() }).run();
+        await start({ openSink: () => system.sink(), plan: sums() }).run();
         break;
       } catch (error) {
         expect((error as Error).message).toBe("the connection is lost");

@@ -1,21 +1,10 @@
-import { FileDisk } from "@blumfeld/host/disk";
-import { silentLogger } from "@blumfeld/host/logging";
-import { systemClock, systemRandom, systemTimers } from "@blumfeld/host/process";
+import { systemClock } from "@blumfeld/host/process";
 import { expect, test } from "vitest";
-import { SqlEngine } from "../session/index.ts";
+import { plainEngine } from "../session/test-support/plain-engine.ts";
 
 test("NOW() is the same in all columns of a row, even if the clock moves on meanwhile", async () => {
   let ms = 0;
-  const engine = new SqlEngine({
-    ofConnect: [],
-    directory: null,
-    disk: new FileDisk(),
-    clock: { monotonicMs: () => systemClock.monotonicMs(), wallMs: () => ms++ },
-    timers: systemTimers,
-    random: systemRandom,
-    logger: silentLogger,
-    print() {},
-  });
+  const engine = plainEngine({ clock: { monotonicMs: () => systemClock.monotonicMs(), wallMs: () => ms++ } });
   const runner = engine.openRunner();
   try {
     const result = await runner.execute("SELECT NOW(), CURRENT_ROW_TIMESTAMP(), NOW() FROM (VALUES (1), (2)) AS t(n)");

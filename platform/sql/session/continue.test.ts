@@ -2,23 +2,10 @@
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { FileDisk } from "@blumfeld/host/disk";
-import { silentLogger } from "@blumfeld/host/logging";
-import { systemClock, systemRandom, systemTimers } from "@blumfeld/host/process";
 import { expect, test } from "vitest";
-import { SqlEngine } from "./engine.ts";
+import { plainEngine } from "./test-support/plain-engine.ts";
 
-const engineOn = (directory: string) =>
-  new SqlEngine({
-    ofConnect: [],
-    directory,
-    disk: new FileDisk(),
-    clock: systemClock,
-    timers: systemTimers,
-    random: systemRandom,
-    logger: silentLogger,
-    print() {},
-  });
+const engineOn = (directory: string) => plainEngine({ directory });
 
 /** Waits until the finished files in a folder have as many lines as expected, and returns these, sorted. */
 async function linesIn(folder: string, count: number): Promise<string[]> {

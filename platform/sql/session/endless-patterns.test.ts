@@ -1,20 +1,9 @@
 // A pattern of MATCH_RECOGNIZE that never ends: the warning before the query starts, and the limit while it runs.
-import { FileDisk } from "@blumfeld/host/disk";
-import { silentLogger } from "@blumfeld/host/logging";
-import { systemClock, systemRandom, systemTimers } from "@blumfeld/host/process";
-import { afterAll, expect, test } from "vitest";
-import { SqlEngine } from "./engine.ts";
 
-const engine = new SqlEngine({
-  ofConnect: [],
-  directory: null,
-  disk: new FileDisk(),
-  clock: systemClock,
-  timers: systemTimers,
-  random: systemRandom,
-  logger: silentLogger,
-  print() {},
-});
+import { afterAll, expect, test } from "vitest";
+import { plainEngine } from "./test-support/plain-engine.ts";
+
+const engine = plainEngine();
 afterAll(() => engine.close());
 
 const endless = "'rows-per-second' = '1'";

@@ -3,24 +3,12 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { seededRandom } from "@blumfeld/core/base";
-import { FileDisk } from "@blumfeld/host/disk";
-import { silentLogger } from "@blumfeld/host/logging";
-import { systemClock, systemRandom, systemTimers } from "@blumfeld/host/process";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Row } from "../values/value.ts";
-import { SqlEngine } from "./engine.ts";
+import { plainEngine } from "./test-support/plain-engine.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "sql-limits-"));
-const engine = new SqlEngine({
-  ofConnect: [],
-  directory: null,
-  disk: new FileDisk(),
-  clock: systemClock,
-  timers: systemTimers,
-  random: systemRandom,
-  logger: silentLogger,
-  print() {},
-});
+const engine = plainEngine();
 const runner = engine.openRunner(new Map([["execution.runtime-mode", "batch"]]));
 const random = seededRandom(1);
 /** Many rows have the same price, so that the order of equal rows is tested too. */

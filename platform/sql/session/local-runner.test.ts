@@ -1,24 +1,12 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { FileDisk } from "@blumfeld/host/disk";
-import { silentLogger } from "@blumfeld/host/logging";
-import { systemClock, systemRandom, systemTimers } from "@blumfeld/host/process";
 import { expect, test, vi } from "vitest";
-import { SqlEngine } from "./engine.ts";
+import { plainEngine } from "./test-support/plain-engine.ts";
 
 test("with table.dml-sync, INSERT has written its rows when it answers", async () => {
   const folder = mkdtempSync(join(tmpdir(), "sql-sync-"));
-  const engine = new SqlEngine({
-    ofConnect: [],
-    directory: null,
-    disk: new FileDisk(),
-    clock: systemClock,
-    timers: systemTimers,
-    random: systemRandom,
-    logger: silentLogger,
-    print() {},
-  });
+  const engine = plainEngine();
   const runner = engine.openRunner(new Map([["table.dml-sync", "true"]]));
   try {
     await runner.execute(
@@ -36,16 +24,7 @@ test("with table.dml-sync, INSERT has written its rows when it answers", async (
 });
 
 test("a session forgets its queries when they have ended", async () => {
-  const engine = new SqlEngine({
-    ofConnect: [],
-    directory: null,
-    disk: new FileDisk(),
-    clock: systemClock,
-    timers: systemTimers,
-    random: systemRandom,
-    logger: silentLogger,
-    print() {},
-  });
+  const engine = plainEngine();
   const runner = engine.openRunner();
   await runner.execute("SELECT 1");
   const [job] = engine.jobs.all();
@@ -57,16 +36,7 @@ test("a session forgets its queries when they have ended", async () => {
 });
 
 test("a query whose state grows beyond the limit ends with advice, and is not started again", async () => {
-  const engine = new SqlEngine({
-    ofConnect: [],
-    directory: null,
-    disk: new FileDisk(),
-    clock: systemClock,
-    timers: systemTimers,
-    random: systemRandom,
-    logger: silentLogger,
-    print() {},
-  });
+  const engine = plainEngine();
   const runner = engine.openRunner(new Map([["blumfeld.state.records.max", "100"]]));
   await runner.execute(`CREATE TABLE numbers (n BIGINT) WITH ('connector' = 'datagen',
     'fields.n.kind' = 'sequence', 'fields.n.start' = '1', 'fields.n.end' = '1000000')`);

@@ -2,12 +2,10 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { FileDisk } from "@blumfeld/host/disk";
-import { silentLogger } from "@blumfeld/host/logging";
-import { systemClock, systemRandom, systemTimers } from "@blumfeld/host/process";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { SqlEngine } from "./engine.ts";
+import type { SqlEngine } from "./engine.ts";
 import type { StatementRunner } from "./execution.ts";
+import { plainEngine } from "./test-support/plain-engine.ts";
 
 let folder: string;
 let engine: SqlEngine;
@@ -15,16 +13,7 @@ let runner: StatementRunner;
 
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), "sql-session-"));
-  engine = new SqlEngine({
-    ofConnect: [],
-    directory: null,
-    disk: new FileDisk(),
-    clock: systemClock,
-    timers: systemTimers,
-    random: systemRandom,
-    logger: silentLogger,
-    print() {},
-  });
+  engine = plainEngine();
   runner = engine.openRunner(new Map([["table.dml-sync", "true"]]));
 });
 

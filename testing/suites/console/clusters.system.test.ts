@@ -9,6 +9,7 @@ import { startBroker } from "blumfeld";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { ConsoleClient } from "../../support/console/console-client.ts";
 import { ConsoleLab } from "../../support/console/lab.ts";
+import { plainLogins } from "../../support/plain-logins.ts";
 
 const jaas = 'org.apache.kafka.common.security.plain.PlainLoginModule required username="ann" password="secret"';
 const msMax = 120_000;
@@ -32,11 +33,7 @@ describe("a console for several clusters", () => {
   beforeAll(async () => {
     open = use(await startBroker({ storage: "memory", port: 0 })).bootstrap;
     const properties = {
-      "listener.security.protocol.map": "PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT",
-      "inter.broker.listener.name": "PLAINTEXT",
-      "sasl.mechanism.inter.broker.protocol": "PLAIN",
-      "sasl.enabled.mechanisms": "PLAIN",
-      "listener.name.plaintext.plain.sasl.jaas.config": `${jaas} user_ann="secret";`,
+      ...plainLogins(`${jaas} user_ann="secret";`),
     };
     const guarded = use(await startBroker({ storage: "memory", port: 0, properties })).bootstrap;
     const sasl = { mechanism: "PLAIN", username: "ann", password: "secret" } as const;

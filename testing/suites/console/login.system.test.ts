@@ -2,6 +2,7 @@
 import { Admin } from "@blumfeld/client";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { ConsoleLab } from "../../support/console/lab.ts";
+import { plainLogins } from "../../support/plain-logins.ts";
 
 const own = 'org.apache.kafka.common.security.plain.PlainLoginModule required username="console" password="own-secret"';
 const msMax = 60_000;
@@ -11,11 +12,7 @@ describe("the console's page with a login", () => {
   beforeAll(async () => {
     lab = await ConsoleLab.start({
       broker: {
-        "listener.security.protocol.map": "PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT",
-        "inter.broker.listener.name": "PLAINTEXT",
-        "sasl.mechanism.inter.broker.protocol": "PLAIN",
-        "sasl.enabled.mechanisms": "PLAIN,SCRAM-SHA-512",
-        "listener.name.plaintext.plain.sasl.jaas.config": `${own} user_console="own-secret";`,
+        ...plainLogins(`${own} user_console="own-secret";`, "PLAIN,SCRAM-SHA-512"),
         "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
         "super.users": "User:console;User:ANONYMOUS",
       },

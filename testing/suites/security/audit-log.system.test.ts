@@ -2,6 +2,7 @@
 import { Admin, Consumer, Producer } from "@blumfeld/client";
 import { type RunningBroker, startBroker } from "blumfeld";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { plainLogins } from "../../support/plain-logins.ts";
 
 const plain = "org.apache.kafka.common.security.plain.PlainLoginModule";
 let broker: RunningBroker;
@@ -10,11 +11,7 @@ beforeAll(async () => {
     storage: "memory",
     port: 0,
     properties: {
-      "listener.security.protocol.map": "PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT",
-      "inter.broker.listener.name": "PLAINTEXT",
-      "sasl.mechanism.inter.broker.protocol": "PLAIN",
-      "sasl.enabled.mechanisms": "PLAIN",
-      "listener.name.plaintext.plain.sasl.jaas.config": `${plain} required user_admin="a" user_alice="b";`,
+      ...plainLogins(`${plain} required user_admin="a" user_alice="b";`),
       "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
       "super.users": "User:admin",
     },

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { Admin, adminOptionsFromProperties, type DelegationToken } from "@blumfeld/client";
 import { type RunningBroker, startBroker } from "blumfeld";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { plainLogins } from "../../support/plain-logins.ts";
 import { runBlumWith } from "../../support/run-blum.ts";
 
 const plain = "org.apache.kafka.common.security.plain.PlainLoginModule";
@@ -18,11 +19,7 @@ beforeAll(async () => {
     storage: "memory",
     port: 0,
     properties: {
-      "listener.security.protocol.map": "PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT",
-      "inter.broker.listener.name": "PLAINTEXT",
-      "sasl.mechanism.inter.broker.protocol": "PLAIN",
-      "sasl.enabled.mechanisms": "PLAIN,SCRAM-SHA-256",
-      "listener.name.plaintext.plain.sasl.jaas.config": `${plain} required user_alice="alice-secret";`,
+      ...plainLogins(`${plain} required user_alice="alice-secret";`, "PLAIN,SCRAM-SHA-256"),
       "delegation.token.secret.key": "the same on all nodes",
     },
   });

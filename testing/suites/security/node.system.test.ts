@@ -2,6 +2,7 @@
 import { Admin, Consumer, Producer, type SaslOptions } from "@blumfeld/client";
 import { type RunningBroker, startBroker } from "blumfeld";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { plainLogins } from "../../support/plain-logins.ts";
 
 const plain = "org.apache.kafka.common.security.plain.PlainLoginModule";
 const admin: SaslOptions = { mechanism: "PLAIN", username: "admin", password: "admin-secret" };
@@ -16,11 +17,7 @@ beforeEach(async () => {
     storage: "memory",
     port: 0,
     properties: {
-      "listener.security.protocol.map": "PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT",
-      "inter.broker.listener.name": "PLAINTEXT",
-      "sasl.mechanism.inter.broker.protocol": "PLAIN",
-      "sasl.enabled.mechanisms": "PLAIN,SCRAM-SHA-512",
-      "listener.name.plaintext.plain.sasl.jaas.config": `${plain} required user_admin="admin-secret";`,
+      ...plainLogins(`${plain} required user_admin="admin-secret";`, "PLAIN,SCRAM-SHA-512"),
       "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
       "super.users": "User:admin",
     },

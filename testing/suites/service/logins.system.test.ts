@@ -8,6 +8,7 @@ import { connect as connectTls } from "node:tls";
 import { type RunningService, startService } from "@blumfeld/service";
 import { startBroker } from "blumfeld";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { plainLogins } from "../../support/plain-logins.ts";
 import { echoService } from "../../support/service/echo-service.ts";
 import { authority, type Issued } from "../security/certificates.ts";
 
@@ -31,11 +32,10 @@ beforeAll(async () => {
     storage: "memory",
     port: 0,
     properties: {
-      "listener.security.protocol.map": "PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT",
-      "inter.broker.listener.name": "PLAINTEXT",
-      "sasl.mechanism.inter.broker.protocol": "PLAIN",
-      "sasl.enabled.mechanisms": "PLAIN,SCRAM-SHA-256",
-      "listener.name.plaintext.plain.sasl.jaas.config": `${loginModule} required username="echo" password="${users.echo}" ${table.join(" ")};`,
+      ...plainLogins(
+        `${loginModule} required username="echo" password="${users.echo}" ${table.join(" ")};`,
+        "PLAIN,SCRAM-SHA-256",
+      ),
       "delegation.token.secret.key": "the same on all nodes",
       "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
       "super.users": "User:echo;User:ANONYMOUS",

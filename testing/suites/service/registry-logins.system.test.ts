@@ -13,6 +13,7 @@ import type { RunningService } from "@blumfeld/service";
 import { startBroker } from "blumfeld";
 import { exportJWK, generateKeyPair, SignJWT } from "jose";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { plainLogins } from "../../support/plain-logins.ts";
 import { type BlumRun, runBlumWith } from "../../support/run-blum.ts";
 import { authority } from "../security/certificates.ts";
 
@@ -60,11 +61,7 @@ beforeAll(async () => {
     storage: "memory",
     port: 0,
     properties: {
-      "listener.security.protocol.map": "PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT",
-      "inter.broker.listener.name": "PLAINTEXT",
-      "sasl.mechanism.inter.broker.protocol": "PLAIN",
-      "sasl.enabled.mechanisms": "PLAIN,SCRAM-SHA-256,OAUTHBEARER",
-      "listener.name.plaintext.plain.sasl.jaas.config": `${jaas("registry")} ${table.join(" ")};`,
+      ...plainLogins(`${jaas("registry")} ${table.join(" ")};`, "PLAIN,SCRAM-SHA-256,OAUTHBEARER"),
       "listener.name.plaintext.oauthbearer.sasl.oauthbearer.jwks.endpoint.url": keysUrl,
       "org.apache.kafka.sasl.oauthbearer.allowed.urls": keysUrl,
       "delegation.token.secret.key": "the same on all nodes",

@@ -2,10 +2,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { FileDisk } from "@blumfeld/host/disk";
-import { silentLogger } from "@blumfeld/host/logging";
-import { systemClock, systemRandom, systemTimers } from "@blumfeld/host/process";
-import { SqlEngine } from "../../session/index.ts";
+import { plainEngine } from "../../session/test-support/plain-engine.ts";
 
 export interface TestEngine {
   readonly folder: string;
@@ -15,16 +12,7 @@ export interface TestEngine {
 
 export async function withEngine(work: (engine: TestEngine) => Promise<void>): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), "sql-files-"));
-  const engine = new SqlEngine({
-    ofConnect: [],
-    directory: null,
-    disk: new FileDisk(),
-    clock: systemClock,
-    timers: systemTimers,
-    random: systemRandom,
-    logger: silentLogger,
-    print() {},
-  });
+  const engine = plainEngine();
   const runner = engine.openRunner();
   async function run(...statements: readonly string[]): Promise<unknown[][]> {
     let rows: unknown[][] = [];

@@ -2,15 +2,12 @@
 import { Admin } from "@blumfeld/client";
 import type { Page } from "playwright-core";
 import { describe, expect, test } from "vitest";
+import { plainLogins } from "../../../support/plain-logins.ts";
 import { labFor, patiently, testMsMax } from "./suite.ts";
 
 const own = 'org.apache.kafka.common.security.plain.PlainLoginModule required username="console" password="own-secret"';
 const broker = {
-  "listener.security.protocol.map": "PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT",
-  "inter.broker.listener.name": "PLAINTEXT",
-  "sasl.mechanism.inter.broker.protocol": "PLAIN",
-  "sasl.enabled.mechanisms": "PLAIN",
-  "listener.name.plaintext.plain.sasl.jaas.config": `${own} user_console="own-secret" user_ann="ann-secret";`,
+  ...plainLogins(`${own} user_console="own-secret" user_ann="ann-secret";`),
   "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
   "super.users": "User:console;User:ANONYMOUS",
 };

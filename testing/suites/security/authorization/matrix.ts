@@ -2,6 +2,7 @@
 // recorded. Never judges the answers: the caller compares them with another broker's or with Apache Kafka's.
 import { ApiKey, apiOf, ErrorCode } from "@blumfeld/core/protocol";
 import { plainLoginModule, plainToken } from "@blumfeld/core/security";
+import { plainLogins } from "../../../support/plain-logins.ts";
 import { ConnectionEnded, WireConnection } from "../../../support/wire/index.ts";
 import { answerLine, type NameOf } from "./answer.ts";
 import type { MatrixPlan } from "./plans.ts";
@@ -43,11 +44,7 @@ export function matrixProperties({ principals, properties }: MatrixPlan): Record
   const passwords = users.map((name) => `user_${name}="${secretOf(name)}"`).join(" ");
   const itself = `username="${administrator}" password="${secretOf(administrator)}"`;
   return {
-    "listener.security.protocol.map": "PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT",
-    "inter.broker.listener.name": "PLAINTEXT",
-    "sasl.mechanism.inter.broker.protocol": "PLAIN",
-    "sasl.enabled.mechanisms": "PLAIN",
-    "listener.name.plaintext.plain.sasl.jaas.config": `${plainLoginModule} required ${itself} ${passwords};`,
+    ...plainLogins(`${plainLoginModule} required ${itself} ${passwords};`),
     "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
     // The controller's listener requires no login, so its connections are ANONYMOUS.
     "super.users": `User:${administrator};User:${superUser};User:ANONYMOUS`,
