@@ -14,7 +14,7 @@ const contents = `
   import { scalarFunction, sql } from "@blumfeld/sql/functions";
   export const twice = scalarFunction({ takes: [sql.int], returns: sql.int, call: (number) => 2 * number });`;
 
-test.runIf(isBuilt)("the built command calls a function of a user's module", { timeout: 120_000 }, async () => {
+test.runIf(isBuilt)("the built command calls a function of a user's module", async () => {
   const cwd = mkdtempSync(join(tmpdir(), "blumfeld-sql-"));
   onTestFinished(() => rmSync(cwd, { recursive: true }));
   const outfile = join(cwd, "functions.cjs");

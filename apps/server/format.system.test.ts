@@ -37,7 +37,7 @@ function optionsOf(nodeId: number, controllerPort: number, bootstrap: string) {
   };
 }
 
-test("three controllers that are named at formatting are one dynamic quorum", { timeout: 60_000 }, async () => {
+test("three controllers that are named at formatting are one dynamic quorum", async () => {
   const ports = await freePorts(new TcpNetwork(), "127.0.0.1", 3);
   const bootstrap = ports.map((port) => `127.0.0.1:${port}`).join(",");
   const named = ports.map((port, index) => `${index + 1}@127.0.0.1:${port}:${randomUuid(systemRandom)}`).join(",");
@@ -62,7 +62,7 @@ test("three controllers that are named at formatting are one dynamic quorum", { 
   }
 });
 
-test("a broker of another cluster is not let in, and says why", { timeout: 60_000 }, async () => {
+test("a broker of another cluster is not let in, and says why", async () => {
   const first = await startBroker({ dataDirectory: join(root, "first"), port: 0 });
   running.push(first);
   const options = {

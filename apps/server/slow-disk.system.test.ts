@@ -53,7 +53,7 @@ function watchChanges(): string[] {
   return calls;
 }
 
-test("records, rolls, checkpoints, metadata, snapshots and an election", { timeout: 90_000 }, async () => {
+test("records, rolls, checkpoints, metadata, snapshots and an election", async () => {
   const folder = fs.mkdtempSync(join(tmpdir(), "blumfeld-slow-"));
   onTestFinished(() => fs.rmSync(folder, { recursive: true }));
   const calls = watchChanges();

@@ -25,7 +25,7 @@ async function leaderOf(admin: Admin, topic: string): Promise<{ leader: number |
   return { leader, isr };
 }
 
-test("what one broker is told, all know; what was acknowledged outlives its leader", { timeout: 90_000 }, async () => {
+test("what one broker is told, all know; what was acknowledged outlives its leader", async () => {
   cluster = await startCluster({ brokers: 3 });
   expect(new Set(cluster.nodes.map(({ bootstrap }) => bootstrap)).size).toBe(3);
   // Any broker forwards the request to the active controller.

@@ -78,7 +78,7 @@ it("tells who commits an offset that its replicas are late, and has the offset o
   await untilReady(async () =>
     (await committed(next)) === 2n ? ErrorCode.NONE : ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
   );
-}, 60_000);
+});
 
 it("tells the leader of a share partition that the replicas of its state are late", async () => {
   const made = await start({
@@ -100,4 +100,4 @@ it("tells the leader of a share partition that the replicas of its state are lat
   expect(results[0]!.partitions[0]!.errorCode).toBe(ErrorCode.COORDINATOR_NOT_AVAILABLE);
   const bytes = made.bytes(3, shareGroupStateTopic, javaPartition(shareKeyText(key), 3));
   expect(new Set([...iterateBatches(bytes)].map(({ codecId }) => codecId))).toEqual(new Set([4]));
-}, 60_000);
+});

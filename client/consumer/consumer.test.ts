@@ -502,7 +502,7 @@ test.each([
   expect(cluster.requestsOf(ApiKey.Fetch)).toHaveLength(count);
 });
 
-test("every record once and in order, whatever fails on the way", { timeout: 60_000 }, async () => {
+test("every record once and in order, whatever fails on the way", async () => {
   const plan = fc.record({
     seed: fc.integer({ min: 1, max: 1e6 }),
     perBatch: fc.integer({ min: 1, max: 9 }),

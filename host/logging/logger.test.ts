@@ -31,7 +31,7 @@ test("lines say without pino what they say with it", () => {
   expect(ours).toHaveLength(3);
 });
 
-test.skipIf(!existsSync("/dev/full"))("a full disk under standard error", { timeout: 60_000 }, () => {
+test.skipIf(!existsSync("/dev/full"))("a full disk under standard error", () => {
   const program = `
     import { createProcessLogger } from ${JSON.stringify(fileURLToPath(new URL("./logger.ts", import.meta.url)))};
     for (const isTerminal of [true, false]) {

@@ -44,7 +44,7 @@ test("without pretenuring, a backlog does not put the objects of later requests 
   );
   expect(plainBytes).toBeGreaterThan(2_000_000);
   expect(youngBytes).toBeLessThan(1_000_000);
-}, 60_000);
+});
 
 test("the flags change how much memory a program holds, and not its result", () => {
   const input = bundled(contents);

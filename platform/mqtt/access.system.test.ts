@@ -68,7 +68,7 @@ beforeAll(async () => {
       "blumfeld.topic.rules": "open/{rest...}=open:{rest},secret/{rest...}=secret:{rest}",
     },
   });
-}, 60_000);
+});
 afterAll(async () => {
   await gateway?.close();
   await broker?.close();

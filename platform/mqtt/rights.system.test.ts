@@ -25,7 +25,7 @@ beforeAll(async () => {
   );
   const properties = { ...cluster.serviceProperties(), "blumfeld.topic.partitions": "1" };
   gateway = await startMqtt({ bootstrapServers: cluster.broker.bootstrap, port: 0, properties });
-}, timeout);
+});
 afterAll(async () => {
   await gateway?.close();
   await cluster?.close();
@@ -39,7 +39,7 @@ async function codeOf(client: SocketClient, topic: string): Promise<number | und
   return (await client.next())?.code;
 }
 
-test("one entry serves a fleet, and refusals are audited with the user's name", { timeout }, async () => {
+test("one entry serves a fleet, and refusals are audited with the user's name", async () => {
   const [pump] = await logIn("pump", { clientId: "pump" });
   expect([await codeOf(pump, "d/pump/a"), await codeOf(pump, "d/valve/a")]).toEqual([0, reason.notAuthorized]);
   expect((await logIn("valve", { clientId: "pump" }, 4))[1].code).toBe(5);

@@ -62,28 +62,24 @@ test("a client may publish and close its connection without waiting for anything
   expect([...got].sort()).toEqual(["1", "2"]);
 });
 
-test(
-  "a name that its key does not tell arrives as it was published, also from a new partition",
-  async () => {
-    const readers = [await subscribed("sites/north/+", 1), await subscribed("$share/some/sites/north/+", 1)];
-    const [writer] = await SocketClient.connect(gateway.url, 4, {});
-    writer.send(publish(4, { topic: "sites/north/pump-7", payload: "1", qos: 1, packetId: 1 }));
-    for (const reader of readers) expect(await reader.next()).toMatchObject({ topic: "sites/north/pump-7" });
-    await using admin = new Admin({ bootstrapServers: broker.bootstrap });
-    await admin.createPartitions([{ name: "sites", count: 2 }]);
-    await expect.poll(async () => (await admin.describeTopics(["sites"]))[0]!.partitions).toHaveLength(2);
-    await using producer = new Producer({ bootstrapServers: broker.bootstrap });
-    await producer.send({
-      topic: "sites",
-      partition: 1,
-      key: "north-a",
-      value: "2",
-      headers: { "mqtt.topic": "jobs" },
-    });
-    expect(await readers[0]!.next()).toMatchObject({ topic: "sites/north/a", payload: "2" });
-  },
-  testMsMax,
-);
+test("a name that its key does not tell arrives as it was published, also from a new partition", async () => {
+  const readers = [await subscribed("sites/north/+", 1), await subscribed("$share/some/sites/north/+", 1)];
+  const [writer] = await SocketClient.connect(gateway.url, 4, {});
+  writer.send(publish(4, { topic: "sites/north/pump-7", payload: "1", qos: 1, packetId: 1 }));
+  for (const reader of readers) expect(await reader.next()).toMatchObject({ topic: "sites/north/pump-7" });
+  await using admin = new Admin({ bootstrapServers: broker.bootstrap });
+  await admin.createPartitions([{ name: "sites", count: 2 }]);
+  await expect.poll(async () => (await admin.describeTopics(["sites"]))[0]!.partitions).toHaveLength(2);
+  await using producer = new Producer({ bootstrapServers: broker.bootstrap });
+  await producer.send({
+    topic: "sites",
+    partition: 1,
+    key: "north-a",
+    value: "2",
+    headers: { "mqtt.topic": "jobs" },
+  });
+  expect(await readers[0]!.next()).toMatchObject({ topic: "sites/north/a", payload: "2" });
+});
 
 test("a bridge gets the retain flag of others' messages, and not its own messages", async () => {
   const bridge = await SocketClient.open(gateway.url, 4);
@@ -131,9 +127,7 @@ test("only the gateway's own pages and those of allowed sites may open a WebSock
   expect(await statusOf({ origin: "http://other.example", host: "other.example" })).toBe(403);
 });
 
-test("a shared subscription reads only so far beyond an unacknowledged message, and then goes on", {
-  timeout: testMsMax,
-}, async () => {
+test("a shared subscription reads only so far beyond an unacknowledged message, and then goes on", async () => {
   const stuck = await subscribed("$share/workers/jobs", 1, { receiveMaximum: 1 });
   const worker = await subscribed("$share/workers/jobs", 1);
   // The gateway reads 16 MiB beyond an unacknowledged message: more than 300 of these records, and fewer than 400.
@@ -156,9 +150,7 @@ test("a shared subscription reads only so far beyond an unacknowledged message, 
   worker.drop();
 });
 
-test("subscribers get the messages of a Kafka topic that was deleted and created again", {
-  timeout: testMsMax,
-}, async () => {
+test("subscribers get the messages of a Kafka topic that was deleted and created again", async () => {
   const reader = await subscribed("anew", 0);
   const produce = async (values: readonly string[]): Promise<void> => {
     await using producer = new Producer({ bootstrapServers: broker.bootstrap });

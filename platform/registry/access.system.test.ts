@@ -41,7 +41,7 @@ beforeAll(async () => {
     { ...allow, resourceType: "transactional-id", resourceName: "*", principal: "User:keeper", operation: "all" },
   ]);
   registry = await startRegistryAs("registry");
-}, 60_000);
+});
 
 const startRegistryAs = (name: keyof typeof users): Promise<RunningService> =>
   startRegistry({

@@ -160,7 +160,7 @@ test("a rebalance does not commit the records of an answer that is still in prog
   await unfinished.return(undefined);
   endTurn();
   await instance.close();
-}, 90_000);
+});
 
 test("an instance whose pattern matches no topic yet reads nothing", async () => {
   const path = await created("early");

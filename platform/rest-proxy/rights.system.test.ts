@@ -35,7 +35,7 @@ beforeAll(async () => {
   };
   proxy = await startRestProxy({ ...place, properties });
   topics = `/v3/clusters/${(await cluster.admin.describeCluster()).clusterId}/topics`;
-}, timeout);
+});
 afterAll(async () => {
   await proxy?.close();
   await registry?.close();
@@ -46,7 +46,7 @@ const headersOf = (user: string) => ({ authorization: basicOf(user), "content-ty
 const ask = (user: string, method: string, path: string, body?: unknown) =>
   new RestClient(proxy.url).ask(method, path, { body, headers: headersOf(user) });
 
-test("a schema that the proxy has cached for one user is not shown to another", { timeout }, async () => {
+test("a schema that the proxy has cached for one user is not shown to another", async () => {
   const produce = async (user: string, topic: string, value: object) =>
     (await ask(user, "POST", `${topics}/${topic}/records`, { value })).body as { value?: { schema_id: number } };
   const schema = JSON.stringify({ type: "record", name: "Pay", fields: [{ name: "hidden_field", type: "long" }] });

@@ -165,7 +165,7 @@ test("a reader that takes nothing holds up nobody, and a reader that is gone fre
   await expect.poll(metrics, { timeout: 30_000 }).toMatch(/^blumfeld_rest_streams 2$/m);
   response.destroy();
   await expect.poll(metrics, { timeout: 30_000 }).toMatch(/^blumfeld_rest_streams 1$/m);
-}, 60_000);
+});
 
 test("a stream waits for new records", async () => {
   const waiting = events("/topics/events/records", 1);

@@ -383,7 +383,7 @@ test("a group of the consumer protocol is mixed while it has a classic member", 
   expect(await described("mixed")).toMatchObject({ type: "CONSUMER", is_mixed_consumer_group: false });
   await using _classic = await join("mixed", "classic", 2);
   expect(await described("mixed")).toMatchObject({ type: "CONSUMER", is_mixed_consumer_group: true });
-}, 120_000);
+});
 
 test("every address in an answer leads somewhere", async () => {
   const group = await rest.ask("POST", "/consumers/linked", {
@@ -408,7 +408,7 @@ test("every address in an answer leads somewhere", async () => {
     }
   }
   expect([...seen].filter((path) => path.includes("/consumer-groups/linked/")).length).toBeGreaterThan(5);
-}, 60_000);
+});
 
 test.each([
   ["GET", "/v3/clusters/other", {}, 404, 404],

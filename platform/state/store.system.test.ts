@@ -147,7 +147,7 @@ test("small entries that come and go do not pile up in memory", () => {
   expect(store.approximateBytes()).toBeLessThan(600_000);
 });
 
-test("after kill -9 in the middle of writes, the entries are those of the offsets", { timeout: 60_000 }, async () => {
+test("after kill -9 in the middle of writes, the entries are those of the offsets", async () => {
   const program = fileURLToPath(new URL("./test-support/endless-writer.ts", import.meta.url));
   const path = join(directory, "killed");
   let batches = 0;

@@ -104,7 +104,7 @@ test.each(names)("%s declares every package that it imports", async (name) => {
 });
 
 // A connector's code is loaded only when its task starts. This finds an import that would fail then.
-test("every module of every package loads", { timeout: 120_000 }, async () => {
+test("every module of every package loads", async () => {
   const files = names
     .flatMap((name) => filesIn(join(folderOf(name), "lib"), /\.mjs$/))
     .filter((file) => !/testkit.lib.(vitest|jest)\.mjs$/.test(file));

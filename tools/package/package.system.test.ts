@@ -216,7 +216,7 @@ test("an older program gets kafkajs by require, and nothing else", async () => {
   expect(await printedBy(folder, ["-e", program])).toBe("function false\n");
 });
 
-test.each(["cjs", "esm"] as const)("a program bundled as %s runs", { timeout: 120_000 }, async (format) => {
+test.each(["cjs", "esm"] as const)("a program bundled as %s runs", async (format) => {
   writeInto(folder, { "bundled.ts": bundledProgram });
   const outfile = join(folder, `bundled.${format === "cjs" ? "cjs" : "mjs"}`);
   await build({ entryPoints: [join(folder, "bundled.ts")], bundle: true, platform: "node", format, outfile });
@@ -230,7 +230,7 @@ import("@blumfeld/client").then(({ KafkaError }) => console.log(KafkaError === c
   expect(await printedBy(folder, ["-e", program])).toBe("true\n");
 });
 
-test("serializers with a Schema Registry run", { timeout: 120_000 }, async () => {
+test("serializers with a Schema Registry run", async () => {
   await using broker = await installed(folder, "blumfeld").startBroker({ storage: "memory", port: 0 });
   const { startRegistry } = installed(folder, "@blumfeld/schema-registry/server");
   await using registry = await startRegistry({ bootstrapServers: broker.bootstrap, port: 0 });

@@ -32,7 +32,7 @@ async function world() {
   return { admin, bootstrapServers, cluster, counts, producer, run, throttles };
 }
 
-test("without a balancer, the commands drain, refuse and remove by themselves", { timeout: 180_000 }, async () => {
+test("without a balancer, the commands drain, refuse and remove by themselves", async () => {
   const { admin, cluster, counts, run, throttles } = await world();
   expect(await run("cluster drian 3")).toContain("unknown command 'cluster drian'");
   expect(await run("cluster drain 9")).toContain("the cluster has no broker 9");

@@ -101,7 +101,7 @@ test("a restored copy changes nothing in the bucket until it takes it over", { t
   await expect.poll(topics, { timeout }).toEqual(["grown", "grown", "grown"]);
 });
 
-test("missing objects are named and skipped, and no aborted record passes for committed", { timeout }, async () => {
+test("missing objects are named and skipped, and no aborted record passes for committed", async () => {
   await using site = await start("data");
   await site.create("t");
   await using writer = new Producer({ bootstrapServers: site.broker.bootstrap, transactionalId: "w" });
@@ -128,7 +128,7 @@ test("missing objects are named and skipped, and no aborted record passes for co
   expect(await site.blum("doctor --sample 0")).toContain("✓ tiering");
 });
 
-test("the doctor names the store's error while uploads fail", { timeout }, async () => {
+test("the doctor names the store's error while uploads fail", async () => {
   await using site = await start("data");
   writeFileSync(join(folder, "bucket"), "");
   await site.create("t");
@@ -141,7 +141,7 @@ test("the doctor names the store's error while uploads fail", { timeout }, async
   await doctor().toContain("✓ tiering");
 });
 
-test("keys that may not list upload, restart, find gaps and delete, and a copy only reads", { timeout }, async () => {
+test("keys that may not list upload, restart, find gaps and delete, and a copy only reads", async () => {
   await using bucket = await BucketDouble.start();
   bucket.mayList = false;
   const store = {
@@ -173,7 +173,7 @@ test("keys that may not list upload, restart, find gaps and delete, and a copy o
   await expect.poll(segments, { timeout }).toEqual([]);
 });
 
-test("topics with the names of the commands are shown, and the commands still run", { timeout }, async () => {
+test("topics with the names of the commands are shown, and the commands still run", async () => {
   await using site = await start("data");
   expect(await site.blum("tier skip --segments")).toBe("nothing is in remote storage\n");
   expect((await runBlumWith({}, "tier", "take-over", "t", "-b", site.broker.bootstrap)).code).toBe(2);

@@ -10,7 +10,7 @@ import { expect, onTestFinished, test } from "vitest";
 const topic = "_schemas";
 const patiently = { timeout: 60_000, interval: 200 };
 
-test("the id of a lost schema is not given to another one", { timeout: 180_000 }, async () => {
+test("the id of a lost schema is not given to another one", async () => {
   const dataDirectory = mkdtempSync(join(tmpdir(), "blumfeld-lost-schemas-"));
   onTestFinished(() => rmSync(dataDirectory, { recursive: true }));
   const properties = { "group.initial.rebalance.delay.ms": "0", "log.cleaner.backoff.ms": "100" };

@@ -123,7 +123,7 @@ async function clusterOf(quorum: "static" | "dynamic", roles = [both, both, both
   return lab;
 }
 
-test.each(["static", "dynamic"] as const)("a %s quorum continues from one outdated disk", slow, async (quorum) => {
+test.each(["static", "dynamic"] as const)("a %s quorum continues from one outdated disk", async (quorum) => {
   const lab = await clusterOf(quorum);
   await lab.create("orders", "2:3:1");
   await lab.create("elsewhere", "2:3");
@@ -156,7 +156,7 @@ test.each(["static", "dynamic"] as const)("a %s quorum continues from one outdat
   await lab.has("elsewhere", ["new"]);
 });
 
-test("a producer whose epoch was lost does not share it with its successor", slow, async () => {
+test("a producer whose epoch was lost does not share it with its successor", async () => {
   const lab = await clusterOf("static");
   await lab.create("orders", "2:3:1");
   const started = async () => {
@@ -178,7 +178,7 @@ test("a producer whose epoch was lost does not share it with its successor", slo
   await lab.has("orders", ["new"]);
 });
 
-test("a survivor continues alone, and the doctor does not say that writes are refused", slow, async () => {
+test("a survivor continues alone, and the doctor does not say that writes are refused", async () => {
   const lab = await clusterOf("static");
   await lab.create("orders", "2:3:1,2:1:3");
   await lab.write("orders", "a");
@@ -194,7 +194,7 @@ test("a survivor continues alone, and the doctor does not say that writes are re
   expect(out).toContain("all replicas of 2 partitions are in sync");
 });
 
-test.each(["static", "dynamic"] as const)("a broker's disk gives a %s quorum its metadata", slow, async (quorum) => {
+test.each(["static", "dynamic"] as const)("a broker's disk gives a %s quorum its metadata", async (quorum) => {
   const lab = await clusterOf(quorum, ["controller", "broker", "broker"]);
   await lab.create("orders", "3:2");
   await lab.write("orders", "a");
@@ -232,40 +232,36 @@ test("brokers that know more than the surviving controller bring their topics al
   for (const partition of [0, 1]) await lab.has("later", [`p${partition}`], partition);
 });
 
-test.each(["joins it", "prevails"])(
-  "a node that has met another history %s, and no topic is lost",
-  slow,
-  async (choice) => {
-    const lab = await clusterOf("static");
-    for (const topic of ["orders", "old"]) {
-      await lab.create(topic, "1:2:3");
-      await lab.write(topic, "first");
-    }
-    await lab.stop(1, 2, 3);
-    await lab.replaceDisks(2, 3);
-    for (const id of [2, 3]) appendFileSync(lab.file(id), "\nblumfeld.quorum.empty.voter.wait.ms=30000");
-    await lab.start(2, 3);
-    await lab.create("orders", "2:3");
-    await lab.write("orders", "second");
+test.each(["joins it", "prevails"])("a node that has met another history %s, and no topic is lost", async (choice) => {
+  const lab = await clusterOf("static");
+  for (const topic of ["orders", "old"]) {
+    await lab.create(topic, "1:2:3");
+    await lab.write(topic, "first");
+  }
+  await lab.stop(1, 2, 3);
+  await lab.replaceDisks(2, 3);
+  for (const id of [2, 3]) appendFileSync(lab.file(id), "\nblumfeld.quorum.empty.voter.wait.ms=30000");
+  await lab.start(2, 3);
+  await lab.create("orders", "2:3");
+  await lab.write("orders", "second");
 
-    if (choice === "joins it") {
-      await lab.recover(1, "--join", "--yes");
-      await lab.start(1);
-    } else {
-      await lab.stop(2, 3);
-      await lab.recover(1, "--yes");
-      for (const id of [2, 3]) await lab.recover(id, "--join", "--yes");
-      await lab.start(1, 2, 3);
-    }
-    await lab.inSync("old", 3);
-    await lab.write("old", "more");
-    await lab.has("old", ["first", "more"]);
-    await lab.has("orders", [choice === "joins it" ? "second" : "first"]);
-    await lab.has("orders-recovered", [choice === "joins it" ? "first" : "second"]);
-  },
-);
+  if (choice === "joins it") {
+    await lab.recover(1, "--join", "--yes");
+    await lab.start(1);
+  } else {
+    await lab.stop(2, 3);
+    await lab.recover(1, "--yes");
+    for (const id of [2, 3]) await lab.recover(id, "--join", "--yes");
+    await lab.start(1, 2, 3);
+  }
+  await lab.inSync("old", 3);
+  await lab.write("old", "more");
+  await lab.has("old", ["first", "more"]);
+  await lab.has("orders", [choice === "joins it" ? "second" : "first"]);
+  await lab.has("orders-recovered", [choice === "joins it" ? "first" : "second"]);
+});
 
-test("a stray folder is adopted while the other nodes run", slow, async () => {
+test("a stray folder is adopted while the other nodes run", async () => {
   const lab = await clusterOf("static");
   const strays = () => readdirSync(lab.data(3)).filter((name) => name.endsWith("-stray"));
   await lab.create("payments", "2:3");

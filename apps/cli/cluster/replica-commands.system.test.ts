@@ -15,11 +15,11 @@ let admin: Admin;
 beforeAll(async () => {
   cluster = await startCluster({ brokers: 3 });
   admin = new Admin({ bootstrapServers: cluster.bootstrap, apiTimeoutMs: 20_000 });
-}, 60_000);
+});
 afterAll(async () => {
   await admin.close();
   await cluster.close();
-}, 60_000);
+});
 
 async function blum(...args: string[]): Promise<{ code: number; out: string; error: string }> {
   const run = { out: "", error: "" };
@@ -50,7 +50,7 @@ async function replicasOf(topic: string): Promise<(readonly number[])[]> {
   return described!.partitions.map(({ replicas }) => replicas);
 }
 
-test("status and quorum name the three", { timeout: 60_000 }, async () => {
+test("status and quorum name the three", async () => {
   expect((await blum()).out).toMatch(/voters +1, 2, 3/);
   const { out } = await blum("quorum");
   expect(out.match(/ voter /g)).toHaveLength(2);
@@ -65,9 +65,7 @@ test("status and quorum name the three", { timeout: 60_000 }, async () => {
   await expect.poll(async () => (await blum("nodes")).out).toMatch(/ 2 .* active .* 1 +2 +0 +\d/);
 });
 
-test("a plan moves nothing; --yes moves replicas with their records, and leadership", {
-  timeout: 120_000,
-}, async () => {
+test("a plan moves nothing; --yes moves replicas with their records, and leadership", async () => {
   const assignments = [[1], [1], [1]];
   await admin.createTopic({ name: "moved", assignments });
   const producer = new Producer({ bootstrapServers: cluster.bootstrap });
@@ -132,7 +130,7 @@ test("a stop signal gives moves up, and the earlier throttles return", { timeout
   await expect.poll(throttles, { timeout: 20_000 }).toEqual(own);
 });
 
-test("kafka-reassign-partitions leaves its throttle until --verify", { timeout: 120_000 }, async () => {
+test("kafka-reassign-partitions leaves its throttle until --verify", async () => {
   await admin.createTopic({ name: "verified", assignments: [[1]] });
   const folder = mkdtempSync(join(tmpdir(), "blumfeld-moves-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
@@ -157,14 +155,14 @@ test("kafka-reassign-partitions leaves its throttle until --verify", { timeout: 
   await expect.poll(() => tool("--verify").then(rate), { timeout: 60_000 }).toBe(null);
 });
 
-test("what does not fit is refused before anything moves", { timeout: 60_000 }, async () => {
+test("what does not fit is refused before anything moves", async () => {
   expect((await blum("reassign", "moved", "1", "--replication-factor", "2")).error).toContain("do not fit");
   expect((await blum("reassign", "moved", "1,x")).code).toBe(2);
   expect((await blum("reassign", "none", "1")).code).toBe(1);
   expect((await blum("elect", "--unclean")).error).toContain("needs a topic");
 });
 
-test("kafka-replica-verification reads all replicas side by side", { timeout: 60_000 }, async () => {
+test("kafka-replica-verification reads all replicas side by side", async () => {
   await admin.createTopics([{ name: "compared", partitions: 2, replicationFactor: 3 }]);
   const producer = new Producer({ bootstrapServers: cluster.bootstrap, lingerMs: 0 });
   for (let count = 1; count <= 20; count++) await producer.send({ topic: "compared", partition: 1, value: `${count}` });
@@ -177,7 +175,7 @@ test("kafka-replica-verification reads all replicas side by side", { timeout: 60
   );
 });
 
-test("a demoted broker leads only what no other one can, until that is cancelled", { timeout: 60_000 }, async () => {
+test("a demoted broker leads only what no other one can, until that is cancelled", async () => {
   await admin.createTopic({ name: "demoted", assignments: [[3, 1]] });
   await admin.createTopic({ name: "alone", assignments: [[3]] });
   const leaders = async () =>

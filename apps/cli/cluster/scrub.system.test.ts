@@ -3,7 +3,7 @@ import { startDamagedCluster } from "@blumfeld/testing/support/damaged-cluster.t
 import { runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
 import { expect, test } from "vitest";
 
-test("damage is found, repaired where a copy exists, and otherwise given up", { timeout: 120_000 }, async () => {
+test("damage is found, repaired where a copy exists, and otherwise given up", async () => {
   const environment = { BLUM_BOOTSTRAP: await startDamagedCluster() };
   const blum = async (line: string): Promise<string> => {
     const { code, error, out } = await runBlumWith({ environment }, ...line.split(" "));

@@ -4,7 +4,7 @@ import { runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
 import { startCluster } from "blumfeld";
 import { expect, test } from "vitest";
 
-test("--exit refuses a partition without a leader, and reads the others", { timeout: 60_000 }, async () => {
+test("--exit refuses a partition without a leader, and reads the others", async () => {
   await using cluster = await startCluster({ brokers: 3 });
   await using admin = new Admin({ bootstrapServers: cluster.bootstrap });
   await admin.createTopic({ name: "t", assignments: [[1], [3]] });

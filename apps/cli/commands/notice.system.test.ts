@@ -17,7 +17,6 @@ import { ConsoleClient } from "@blumfeld/testing/support/console/console-client.
 import { runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 
-vi.setConfig({ testTimeout: 240_000 });
 const soon = { timeout: 60_000, interval: 100 };
 const folder = mkdtempSync(join(tmpdir(), "blumfeld-notices-"));
 const copy = join(folder, "copy.txt");

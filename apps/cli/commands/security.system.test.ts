@@ -44,7 +44,7 @@ function blum(as: "admin" | "alice" | null, input: string, ...args: string[]): P
   return runBlumWith({ environment: { BLUM_BOOTSTRAP: broker.bootstrap, ...login }, input }, ...args);
 }
 
-test("a user and entries, from nothing to reading", { timeout: 60_000 }, async () => {
+test("a user and entries, from nothing to reading", async () => {
   expect(await blum("admin", "", "topic", "create", "orders")).toMatchObject({ code: 0 });
   expect(await blum("admin", "alice-secret\n", "user", "set", "alice")).toMatchObject({ code: 0 });
   expect((await blum("admin", "", "user", "list")).out).toMatch(/alice +SCRAM-SHA-512 +4096/);
@@ -80,7 +80,7 @@ test("a user and entries, from nothing to reading", { timeout: 60_000 }, async (
   expect((await blum("alice", "hello\n", "produce", "orders")).code).toBe(1);
 });
 
-test("quotas, set, listed and taken away", { timeout: 60_000 }, async () => {
+test("quotas, set, listed and taken away", async () => {
   const set = ["quota", "set", "produce=1.5MB", "requests=50", "--user", "alice", "--client", "*"];
   expect(await blum("admin", "", ...set)).toMatchObject({ code: 0, error: "" });
   expect(await blum("admin", "", "quota", "set", "connections=9", "--ip", "*")).toMatchObject({ code: 0 });
@@ -94,7 +94,7 @@ test("quotas, set, listed and taken away", { timeout: 60_000 }, async () => {
   expect((await blum("admin", "", "quota", "set", "requests=1MB", "--user", "a")).error).toContain("requests=10");
 });
 
-test("what cannot be done says how it is done", { timeout: 60_000 }, async () => {
+test("what cannot be done says how it is done", async () => {
   expect((await blum("admin", "", "acl", "remove")).error).toContain("every ACL");
   expect((await blum("admin", "", "acl", "add", "allow", "User:a", "fly", "topic:x")).error).toContain(
     "fly is not an operation",
@@ -111,7 +111,7 @@ test("what cannot be done says how it is done", { timeout: 60_000 }, async () =>
   expect(missing).toMatchObject({ code: 2, error: expect.stringContaining("cannot be read") });
 });
 
-test("a role is granted, works, and is revoked", { timeout: 60_000 }, async () => {
+test("a role is granted, works, and is revoked", async () => {
   expect(await blum("admin", "", "topic", "create", "sales-eu", "sales-us")).toMatchObject({ code: 0 });
   expect(await blum("admin", "alice-secret\n", "user", "set", "alice")).toMatchObject({ code: 0 });
   expect((await blum("admin", "", "role", "grant", "developer-write", "User:alice")).error).toContain("'orders-*'");
@@ -144,7 +144,7 @@ const adminJson = async (line: string) => JSON.parse((await admin(`${line} --jso
 const whoCan = async (question: string): Promise<string[]> =>
   (await adminJson(`acl who-can ${question}`)).allowed.map(({ principal }: { principal: string }) => principal).sort();
 
-test("entries for the platform are written, shown and decided by their own types", { timeout: 60_000 }, async () => {
+test("entries for the platform are written, shown and decided by their own types", async () => {
   expect(await whoCan("write mqtt-topic:devices/d7/heat")).toEqual(["User:*"]);
   for (const entry of [
     "allow User:* write connector:orders-*",
@@ -180,7 +180,7 @@ test("entries for the platform are written, shown and decided by their own types
   expect(await whoCan("alter connector:other")).toEqual(["User:root"]);
 });
 
-test("roles reach the platform, and grants of earlier releases are upgraded", { timeout: 60_000 }, async () => {
+test("roles reach the platform, and grants of earlier releases are upgraded", async () => {
   await admin("role grant developer-manage User:max shop-*");
   expect(await whoCan("delete subject:shop-value")).toContain("User:max");
   expect(await whoCan("alter job:other")).not.toContain("User:max");

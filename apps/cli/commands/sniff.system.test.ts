@@ -24,7 +24,7 @@ let cluster: RunningCluster;
 const running: Sniffing[] = [];
 beforeAll(async () => {
   cluster = await startCluster({ brokers: 3 });
-}, 60_000);
+});
 afterEach(async () => {
   for (const one of running.splice(0)) expect(await one.stop()).toBe(0);
 });
@@ -73,7 +73,7 @@ async function sniff(to: string, ...args: string[]): Promise<Sniffing> {
   return one;
 }
 
-test("clients stay on the proxy at every broker, and get what they get without it", { timeout: 60_000 }, async () => {
+test("clients stay on the proxy at every broker, and get what they get without it", async () => {
   const proxy = await sniff(cluster.bootstrap.split(",")[0]!, "--json");
   const connection = { bootstrapServers: proxy.address };
   await using admin = new Admin(connection);
@@ -129,7 +129,7 @@ test("as text, only what was asked for, and short", { timeout: 30_000 }, async (
 
 const passwords = { admin: "first-secret", alice: "second-secret", keystore: "third-secret" };
 
-test("no password, token or key is shown, whatever is done with them", { timeout: 60_000 }, async () => {
+test("no password, token or key is shown, whatever is done with them", async () => {
   const login = "org.apache.kafka.common.security.plain.PlainLoginModule";
   const broker: RunningBroker = await startBroker({
     storage: "memory",

@@ -45,7 +45,7 @@ admin.connect().then(() => admin.fetchTopicMetadata({ topics: ["orders"] })).the
   process.exit(7);
 });`;
 
-describe.skipIf(!existsSync(join(root, "dist", "blum.mjs")))("blum test", { timeout: 60_000 }, () => {
+describe.skipIf(!existsSync(join(root, "dist", "blum.mjs")))("blum test", () => {
   test("the command finds its cluster and topics; its exit code is passed on", async () => {
     const program = [process.execPath, "-e", kafkajsProgram];
     expect(await blumTest(["--topic", "orders:3", "--", ...program])).toEqual({ code: 7, output: "3 true\n" });

@@ -27,7 +27,7 @@ function objects(): Map<string, number> {
   );
 }
 
-test("each segment in remote storage is listed with its object", { timeout: 60_000 }, async () => {
+test("each segment in remote storage is listed with its object", async () => {
   await using broker = await startBroker({
     dataDirectory: join(folder, "data"),
     port: 0,

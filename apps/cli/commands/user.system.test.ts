@@ -14,7 +14,7 @@ const canPretend =
   process.platform === "linux" &&
   spawnSync("script", ["--version"]).error === undefined;
 
-test.skipIf(!canPretend)("a password is typed unseen", { timeout: 60_000 }, async () => {
+test.skipIf(!canPretend)("a password is typed unseen", async () => {
   const broker = await startBroker({ storage: "memory", port: 0 });
   try {
     const command = `${process.execPath} ${join(root, "bin", "blum")} user set bob --bootstrap ${broker.bootstrap}`;

@@ -58,7 +58,7 @@ test("a single node gets three cores, and gives one up only when it is empty", {
     await expect(start(...fewer)).rejects.toThrow("still have replicas: 1001");
 });
 
-test("an id that another machine has is refused", { timeout: 120_000 }, async () => {
+test("an id that another machine has is refused", async () => {
   const folder = temporaryFolder();
   const port = await freePort();
   const fileOf = async (id: number, roles: string, more: string): Promise<string> => {
@@ -78,7 +78,7 @@ test("an id that another machine has is refused", { timeout: 120_000 }, async ()
   await expect(refused).rejects.toThrow(/the id 1001 is taken.*blumfeld.cores.id.step/s);
 });
 
-test("a core that refuses its settings is not reported as a bug", { timeout: 120_000 }, async () => {
+test("a core that refuses its settings is not reported as a bug", async () => {
   const data = join(temporaryFolder(), "data");
   const withoutStorage = ["--set", "remote.log.storage.system.enable=true"];
   const output = await blum(

@@ -32,7 +32,7 @@ async function fill(name: string, length: number, shape = inTurn, configs: Recor
   await write(name, length, shape);
 }
 
-describe("blum topic hot", { timeout }, () => {
+describe("blum topic hot", () => {
   test.each<[string, Shape, object | null]>([
     ["one-key", skewed, { kind: "oneKey", key: "tenant-7" }],
     ["few-keys", (at) => ({ key: ["eu", "us"][at % 2]! }), { kind: "fewKeys" }],
@@ -123,7 +123,7 @@ async function why(group: string, count: number, before: number[], after: number
   return found;
 }
 
-describe("blum group why", { timeout }, () => {
+describe("blum group why", () => {
   const none = [0, 0, 0, 0];
   const all = [1000, 1000, 1000, 1000];
 

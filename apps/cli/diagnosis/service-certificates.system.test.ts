@@ -16,7 +16,7 @@ import { createAuthority } from "../secure/certificates.ts";
 
 const soon = { timeout: 60_000 };
 
-test("certificates that expire in two weeks are reported", { timeout: 240_000 }, async () => {
+test("certificates that expire in two weeks are reported", async () => {
   const folder = mkdtempSync(join(tmpdir(), "blumfeld-certificates-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const fileWith = (name: string, text: string): string => {

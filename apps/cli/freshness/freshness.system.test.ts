@@ -16,7 +16,6 @@ import { ConsoleClient } from "@blumfeld/testing/support/console/console-client.
 import { runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 
-vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
 const soon = { timeout: 90_000, interval: 500 };
 const folder = mkdtempSync(join(tmpdir(), "blumfeld-freshness-"));
 const shop = { isAway: false, waiting: [] as number[], delivered: [] as string[] };

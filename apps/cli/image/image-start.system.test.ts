@@ -110,37 +110,33 @@ test("the users of sasl.jaas.config log in beside those of Bitnami's variables",
   }
 });
 
-test.each(["this", "an earlier"])(
-  "SCRAM follows Bitnami's variables on the data of %s release",
-  async (release) => {
-    const KAFKA_LOG_DIRS = newFolder();
-    const acceptedWith = async (KAFKA_CLIENT_USERS: string, KAFKA_CLIENT_PASSWORDS: string): Promise<string[]> => {
-      await using broker = await startBroker(
-        optionsOf({ ...withLogins, KAFKA_LOG_DIRS, KAFKA_CLIENT_USERS, KAFKA_CLIENT_PASSWORDS }),
-      );
-      const accepted = new Set<string>();
-      for (const [username, password] of [
-        ["a", "1"],
-        ["a", "2"],
-        ["b", "1"],
-        ["c", "1"],
-      ] as const)
-        for (const mechanism of ["SCRAM-SHA-256", "SCRAM-SHA-512"] as const) {
-          await using admin = new Admin({
-            bootstrapServers: broker.bootstrap,
-            sasl: { mechanism, username, password },
-          });
-          await admin.describeCluster().then(
-            () => accepted.add(username + password),
-            (error: Error) => expect(error.message).toMatch(/authentication|log ?in/i),
-          );
-        }
-      return [...accepted];
-    };
-    expect(await acceptedWith("a,b", "1,1")).toEqual(["a1", "b1"]);
-    if (release !== "this") rmSync(`${KAFKA_LOG_DIRS}/declared-users.checkpoint`);
-    expect(await acceptedWith("a,c", "2,1")).toEqual(["a2", "c1"]);
-    expect(await acceptedWith("", "")).toEqual([]);
-  },
-  120_000,
-);
+test.each(["this", "an earlier"])("SCRAM follows Bitnami's variables on the data of %s release", async (release) => {
+  const KAFKA_LOG_DIRS = newFolder();
+  const acceptedWith = async (KAFKA_CLIENT_USERS: string, KAFKA_CLIENT_PASSWORDS: string): Promise<string[]> => {
+    await using broker = await startBroker(
+      optionsOf({ ...withLogins, KAFKA_LOG_DIRS, KAFKA_CLIENT_USERS, KAFKA_CLIENT_PASSWORDS }),
+    );
+    const accepted = new Set<string>();
+    for (const [username, password] of [
+      ["a", "1"],
+      ["a", "2"],
+      ["b", "1"],
+      ["c", "1"],
+    ] as const)
+      for (const mechanism of ["SCRAM-SHA-256", "SCRAM-SHA-512"] as const) {
+        await using admin = new Admin({
+          bootstrapServers: broker.bootstrap,
+          sasl: { mechanism, username, password },
+        });
+        await admin.describeCluster().then(
+          () => accepted.add(username + password),
+          (error: Error) => expect(error.message).toMatch(/authentication|log ?in/i),
+        );
+      }
+    return [...accepted];
+  };
+  expect(await acceptedWith("a,b", "1,1")).toEqual(["a1", "b1"]);
+  if (release !== "this") rmSync(`${KAFKA_LOG_DIRS}/declared-users.checkpoint`);
+  expect(await acceptedWith("a,c", "2,1")).toEqual(["a2", "c1"]);
+  expect(await acceptedWith("", "")).toEqual([]);
+});

@@ -43,7 +43,7 @@ beforeAll(async () => {
   for (const [name, section] of Object.entries(sections))
     writeFileSync(join(folder, `${name}.yaml`), JSON.stringify({ [name]: section }));
   await blum(`ksql migrations new-project DIR ${devVariables.BLUM_KSQL}`);
-}, 180_000);
+});
 afterAll(async () => {
   for (const one of running.reverse()) await one.close();
   rmSync(folder, { recursive: true });

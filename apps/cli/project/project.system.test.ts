@@ -44,8 +44,8 @@ beforeAll(async () => {
     start.configOf("ana"),
     ...urls,
   );
-}, 240_000);
-afterAll(() => start[Symbol.asyncDispose](), 120_000);
+});
+afterAll(() => start[Symbol.asyncDispose]());
 
 test("the mistakes of all parts are found before the first change", slow, async () => {
   const { code, error } = await run("apply", {
@@ -61,7 +61,7 @@ test("the mistakes of all parts are found before the first change", slow, async 
   for (const kind of ["topic", "schema"]) expect((await blum(kind, "list")).out).not.toContain("shop_");
 });
 
-test("so are the names of another team", slow, async () => {
+test("so are the names of another team", async () => {
   const { error } = await run("apply", {
     "blum.yaml": shopFiles["blum.yaml"]
       .replace("shop-copy", "bank-copy")
@@ -71,7 +71,7 @@ test("so are the names of another team", slow, async () => {
   expect(error).toMatch(/schema bank: .*connector bank-copy: .*nothing was changed/s);
 });
 
-test("a partly applied project is finished, runs, and then matches", slow, async () => {
+test("a partly applied project is finished, runs, and then matches", async () => {
   const { changes } = JSON.parse((await run("plan", {}, "--json")).out);
   const kinds = ["topic", "topic", "schema", "schema", "schema", "connector", "ksql", "ksql", "sql", "table"];
   expect(changes).toMatchObject(kinds.map((kind) => ({ kind, action: "create", obstacle: null })));
@@ -83,7 +83,7 @@ test("a partly applied project is finished, runs, and then matches", slow, async
   expect(await run("plan")).toMatchObject(matches);
 });
 
-test("an incompatible schema is refused, and a drop needs --yes", slow, async () => {
+test("an incompatible schema is refused, and a drop needs --yes", async () => {
   const incompatible = { "schemas/shop_large-value.avsc": recordSchema("Large", { id: "string" }) };
   expect((await run("apply", incompatible)).error).toMatch(/schema shop_large-value: .*nothing was changed/s);
   const edits = {
@@ -95,7 +95,7 @@ test("an incompatible schema is refused, and a drop needs --yes", slow, async ()
   expect(await run("apply", edits)).toMatchObject(matches);
 });
 
-test("entries that would undo each other are refused, and so is a relay's invalid URL", slow, async () => {
+test("entries that would undo each other are refused, and so is a relay's invalid URL", async () => {
   const twice = { "blum.yaml": "connectors: { shop-a: {} }\noutbox: { shop-a: absent }" };
   expect((await run("apply", twice)).error).toContain("two entries need the connector shop-a");
   const { error } = await run("apply", {

@@ -8,7 +8,7 @@ import { expect, onTestFinished, test } from "vitest";
 const page = readFileSync(new URL("../../../docs/erasing.md", import.meta.url), "utf8").replace("=3600000", "=1");
 const step = /^\$ (?:echo '(.*)' \| )?blum (.*?)(?: \| grep (.*))?\n([^$`]*)/gm;
 
-test("the page erases one customer, and keeps the others' current data", { timeout: 120_000 }, async () => {
+test("the page erases one customer, and keeps the others' current data", async () => {
   onTestFinished(hastenHousekeeping());
   const broker = await startBroker({ storage: "memory", port: 0, properties: { "log.cleaner.backoff.ms": 100 } });
   onTestFinished(() => broker.close());

@@ -40,7 +40,7 @@ test.each([
   expect(files.at(-1)!.text).toContain(expected);
 });
 
-test("the example's types are those of its schema, and the compiler refuses a wrong field", { timeout: 60_000 }, () => {
+test("the example's types are those of its schema, and the compiler refuses a wrong field", () => {
   const read = (name: string): string =>
     readFileSync(new URL(`../../../examples/schemas/${name}`, import.meta.url), "utf8");
   const schema = avroFormat.parse(read("orders-value.avsc"), []);

@@ -14,7 +14,7 @@ const folder = mkdtempSync(join(tmpdir(), "blumfeld-streams-"));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 const file = fileURLToPath(new URL("./test-support/word-count.ts", import.meta.url));
 
-test("a topology is described, and tried forwards and back", { timeout: 60_000 }, async () => {
+test("a topology is described, and tried forwards and back", async () => {
   const described = await runBlumWith({}, "streams", "describe", file);
   expect(described.out).toContain("Source: KSTREAM-SOURCE-0000000000 (topics: [lines])");
   const input = join(folder, "input.jsonl");
@@ -38,7 +38,7 @@ test("a topology is described, and tried forwards and back", { timeout: 60_000 }
   expect(stepped.out).toContain('"a" = {"value":1,"timestamp":0}');
 });
 
-test("stores with 64-bit integers are shown", { timeout: 60_000 }, async () => {
+test("stores with 64-bit integers are shown", async () => {
   const sums = fileURLToPath(new URL("./test-support/sums.ts", import.meta.url));
   const input = join(folder, "amounts.jsonl");
   writeFileSync(input, JSON.stringify({ topic: "amounts", timestamp: 1, key: "k", value: "9007199254740993" }));
@@ -46,7 +46,7 @@ test("stores with 64-bit integers are shown", { timeout: 60_000 }, async () => {
   expect(out).toContain('"k" = {"value":"9007199254740993","timestamp":1}');
 });
 
-test("errors of the program and of its input are told as such", { timeout: 60_000 }, async () => {
+test("errors of the program and of its input are told as such", async () => {
   const input = join(folder, "strange.jsonl");
   writeFileSync(input, JSON.stringify({ topic: "strange", value: "a" }));
   expect((await runBlumWith({}, "streams", "step", file, "--input", input, "--all")).error).toContain(

@@ -68,4 +68,4 @@ test("with a broker away, every page opens and names what is missing, and the ot
   } finally {
     await web.close();
   }
-}, 60_000);
+});

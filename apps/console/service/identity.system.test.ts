@@ -102,28 +102,24 @@ afterAll(async () => {
 
 const deletion = { kind: "schema.setCompatibility", subject: "payroll-value", level: "NONE" } as const;
 
-test(
-  "a login at the provider gives the rights of the token's user, in the cluster and in the registry",
-  slow,
-  async () => {
-    expect(provider.state.asked.filter((path) => path !== "/jwks")).toEqual([]);
-    const response = await comeBack(await atProvider("olga"));
-    expect(await response.text()).toContain("url=../../#/topics");
-    const page = new ConsoleClient(web.url);
-    page.cookie = cookieOf(response);
-    expect(await page.get("api/session")).toMatchObject({ principal: "User:olga", logins: { hasProvider: true } });
-    await expect.poll(async () => (await page.get("api/topics")).rows.name, untilTimeout).toEqual(["orders"]);
-    expect((await page.change(deletion)).lines[0]).toMatchObject({ kind: "failure", error: { code: "FORBIDDEN" } });
-    await cluster.audited({ service: "registry", principal: "User:olga", allowed: false });
-    await cluster.audited({ service: "console", principal: "User:olga", path: "/api/oidc/callback", allowed: true });
-    const { providerUrl } = await page.post("api/logout", {});
-    expect(providerUrl).toContain(`${provider.issuer}/session/end?id_token_hint=`);
-    expect(provider.state.asked).toContain("/token/revocation");
-    expect(await page.get("api/topics")).toMatchObject({ code: "LOGIN_NEEDED" });
-  },
-);
+test("a login at the provider gives the rights of the token's user, in the cluster and in the registry", async () => {
+  expect(provider.state.asked.filter((path) => path !== "/jwks")).toEqual([]);
+  const response = await comeBack(await atProvider("olga"));
+  expect(await response.text()).toContain("url=../../#/topics");
+  const page = new ConsoleClient(web.url);
+  page.cookie = cookieOf(response);
+  expect(await page.get("api/session")).toMatchObject({ principal: "User:olga", logins: { hasProvider: true } });
+  await expect.poll(async () => (await page.get("api/topics")).rows.name, untilTimeout).toEqual(["orders"]);
+  expect((await page.change(deletion)).lines[0]).toMatchObject({ kind: "failure", error: { code: "FORBIDDEN" } });
+  await cluster.audited({ service: "registry", principal: "User:olga", allowed: false });
+  await cluster.audited({ service: "console", principal: "User:olga", path: "/api/oidc/callback", allowed: true });
+  const { providerUrl } = await page.post("api/logout", {});
+  expect(providerUrl).toContain(`${provider.issuer}/session/end?id_token_hint=`);
+  expect(provider.state.asked).toContain("/token/revocation");
+  expect(await page.get("api/topics")).toMatchObject({ code: "LOGIN_NEEDED" });
+});
 
-test("a login counts only in the browser that began it, once, and with a token for the cluster", slow, async () => {
+test("a login counts only in the browser that began it, once, and with a token for the cluster", async () => {
   const one = await atProvider("olga");
   const other = await atProvider("olga");
   const withNonce = (cookie: string): string => {
@@ -149,7 +145,7 @@ test("a login counts only in the browser that began it, once, and with a token f
   ).rejects.toThrow("not an https address");
 });
 
-test("a password in a header and a certificate are passed on as their users", slow, async () => {
+test("a password in a header and a certificate are passed on as their users", async () => {
   const root = await authority();
   const [server, client] = await Promise.all([
     root.issue({ name: "CN=console", hosts: ["127.0.0.1"] }),
@@ -185,7 +181,7 @@ test("a password in a header and a certificate are passed on as their users", sl
   await cluster.audited({ service: "console", principal: "User:carl", path: "/api/topic", status: 403 });
 });
 
-test("a fixed login and a service without logins are only for administrators", slow, async () => {
+test("a fixed login and a service without logins are only for administrators", async () => {
   const answerOf = async (page: ConsoleClient, path: string) => {
     const response = await fetch(`${page.url}/api/${path}`, { headers: { cookie: page.cookie } });
     return `${response.status} ${await response.text()}`;

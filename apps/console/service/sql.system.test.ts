@@ -135,7 +135,7 @@ test("the editor gets Flink SQL's tables and functions", async () => {
   expect(functions).toContain("UPPER");
 });
 
-describe("ksqlDB", { timeout: 60_000 }, () => {
+describe("ksqlDB", () => {
   const session = { properties: { "auto.offset.reset": "earliest" }, variables: {} };
   const ksql = (statements: string) => ({ dialect: "ksql", statements, session }) as const;
   /** A refusal may come with any answer of a query. */
@@ -153,7 +153,7 @@ describe("ksqlDB", { timeout: 60_000 }, () => {
     expect(await changesOf(ksql(statements))).toMatchObject({ needsPlan: true, changes: [] });
     const { lines } = await page.change({ kind: "ksql.run", statements, session });
     expect(lines.at(-1)).toMatchObject({ outcome: "done" });
-  }, 60_000);
+  });
 
   test.each([
     ["SELECT * FROM sales", { kind: "+I", cells: ["a", "12345678901234567890123.10", "[9007199254740993]"] }],

@@ -17,7 +17,7 @@ beforeAll(async () => {
   broker = await startBroker({ storage: "memory", port: 0, schemaRegistryUrl: () => registry?.url ?? null });
   registry = await startRegistry({ bootstrapServers: broker.bootstrap, port: 0 });
   admin = new Admin({ bootstrapServers: broker.bootstrap });
-}, 120_000);
+});
 afterAll(async () => {
   await admin?.close();
   await registry?.close();

@@ -260,4 +260,4 @@ it("keeps one owner an id, decides once, and comes back from its log", () => {
     }),
     { numRuns: runs },
   );
-}, 60_000);
+});

@@ -378,5 +378,5 @@ describe("compaction", () => {
       }),
       { numRuns: 300 },
     );
-  }, 60_000);
+  });
 });

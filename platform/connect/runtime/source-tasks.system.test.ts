@@ -12,7 +12,6 @@ import { TestWorker } from "./test-support/test-worker.ts";
 
 let broker: Subject;
 const soon = { timeout: 50_000, interval: 50 };
-vi.setConfig({ testTimeout: 120_000 });
 let count = 0;
 
 beforeAll(async () => {

@@ -87,7 +87,7 @@ test("two workers share the tasks, and one takes over what the other had", async
     }, soon);
   }
   await vi.waitFor(() => expect(first.runtime.running.size).toBe(5), soon);
-}, 60_000);
+});
 
 test("a worker that ends leaves its tasks to the others only when they have ended", async () => {
   await using staying = await startWorker("three");
@@ -131,7 +131,7 @@ test("a page of another site can neither create nor restart a connector", async 
     expect((await restart(path, {})).status).toBe(204);
   }
   expect((await worker.ask("GET", "/connectors")).body).toEqual(["script"]);
-}, 60_000);
+});
 
 test("a new connector without a status does not keep others from being shown", async () => {
   await using worker = await startWorker("seven");
@@ -152,7 +152,7 @@ test("a new connector without a status does not keep others from being shown", a
   expect(await shown()).toEqual([200, ["old"]]);
   start();
   await vi.waitFor(async () => expect(await shown()).toEqual([200, ["old", "new"]]), soon);
-}, 60_000);
+});
 
 test("PUT /admin/loggers makes the log more detailed than the process was told at its start", async () => {
   const lines: string[] = [];
@@ -167,7 +167,7 @@ test("PUT /admin/loggers makes the log more detailed than the process was told a
   expect((await worker.ask("PUT", `/admin/loggers/${name}`, { level: "INFO" })).body).toEqual([name]);
   await worker.ask("POST", "/connectors", { name: "loud", config: source });
   await vi.waitFor(() => expect(shared().length).toBeGreaterThan(0), soon);
-}, 60_000);
+});
 
 test("/health tells whether the worker can work: while it starts, while it runs, and without the brokers", async () => {
   const own = await startSubject({});
@@ -178,4 +178,4 @@ test("/health tells whether the worker can work: while it starts, while it runs,
   await vi.waitFor(async () => expect((await worker.ask("GET", "/health")).body.status).toBe("healthy"), soon);
   await own.close();
   expect(await worker.ask("GET", "/health")).toMatchObject({ status: 500, body: { status: "unhealthy" } });
-}, 60_000);
+});

@@ -14,7 +14,6 @@ let broker: Subject;
 let admin: Admin;
 let producer: Producer;
 const soon = { timeout: 50_000, interval: 50 };
-vi.setConfig({ testTimeout: 120_000 });
 
 beforeAll(async () => {
   broker = await startSubject({ "group.initial.rebalance.delay.ms": 0 });

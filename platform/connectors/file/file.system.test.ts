@@ -65,7 +65,7 @@ test("a file goes through a topic into another file, also what is added later an
   expect(await worker.runtime.offsets("sink", sink)).toEqual([
     { partition: { kafka_topic: "lines", kafka_partition: 0 }, offset: { kafka_offset: 30_002 } },
   ]);
-}, 120_000);
+});
 
 test("a file that is replaced while the worker is stopped is read from its first line", async () => {
   const input = join(folder, "log.txt");

@@ -131,4 +131,4 @@ test("topics and groups move to another cluster", async () => {
     "heartbeats",
   ]);
   expect(worker.reports.filter(({ trace }) => trace !== null)).toEqual([]);
-}, 150_000);
+});

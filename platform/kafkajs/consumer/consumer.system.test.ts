@@ -47,7 +47,7 @@ async function join(groupId: string, topic: string, config: ConsumerRunConfig, m
   return consumer;
 }
 
-test("members come and go: each message is handled once, in order", { timeout: 90_000 }, async () => {
+test("members come and go: each message is handled once, in order", async () => {
   const count = 600;
   const topic = await topicWith(count, 6);
   const handled: { readonly partition: number; readonly offset: number }[] = [];

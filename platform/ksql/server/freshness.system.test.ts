@@ -5,11 +5,10 @@ import { join } from "node:path";
 import { Admin, Consumer, Producer } from "@blumfeld/client";
 import { freshnessPath, Pipelines, type StepReport } from "@blumfeld/core/freshness";
 import { type Subject, startMsMax, startSubject } from "@blumfeld/testing/suites/client/subject.ts";
-import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { KsqlClient } from "../client/index.ts";
 import { startKsql } from "../index.ts";
 
-vi.setConfig({ testTimeout: 240_000 });
 const patiently = { timeout: 60_000, interval: 250 };
 const folder = mkdtempSync(join(tmpdir(), "blumfeld-ksql-freshness-"));
 let broker: Subject;

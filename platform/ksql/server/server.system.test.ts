@@ -19,7 +19,6 @@ import { startKsql } from "../index.ts";
 import { noticeTopicOf } from "./base/names.ts";
 import { appendCommands, commandTopicOf, storedCatalog } from "./command-topic.ts";
 
-vi.setConfig({ testTimeout: 180_000 });
 const patiently = { timeout: 170_000, interval: 100 };
 
 let broker: Subject;

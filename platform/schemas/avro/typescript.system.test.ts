@@ -69,7 +69,7 @@ const order = (changes: Readonly<Record<string, string>>): string => {
   return `{ ${members.map(([name, value]) => `${name}: ${value}`).join(", ")} }`;
 };
 
-test("the types take what the codec takes, and refuse wrong fields", { timeout: 60_000 }, () => {
+test("the types take what the codec takes, and refuse wrong fields", () => {
   const changes: readonly (readonly [Readonly<Record<string, string>>, string])[] = [
     [{}, ""],
     [{ from: '"text"', related: "[]" }, ""],

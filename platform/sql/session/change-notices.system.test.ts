@@ -8,9 +8,8 @@ import {
   finalRows,
   startChangeTopics,
 } from "@blumfeld/testing/support/sql-change-topics.ts";
-import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 
-vi.setConfig({ testTimeout: 120_000 });
 const patiently = { timeout: 100_000, interval: 20 };
 
 let topics: ChangeTopics;

@@ -4,11 +4,9 @@ import { Admin, Producer, type ProducerRecord } from "@blumfeld/client";
 import { startSubject } from "@blumfeld/testing/suites/client/subject.ts";
 import { keepsOldRecords } from "@blumfeld/testing/support/eager-housekeeping.ts";
 import { finalRows } from "@blumfeld/testing/support/sql-change-topics.ts";
-import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { slicesOf } from "../catalog/topic-sample.ts";
 import { type Execution, SqlEngine } from "./index.ts";
-
-vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
 
 let broker: Awaited<ReturnType<typeof startSubject>>;
 let engine: SqlEngine;

@@ -3,7 +3,7 @@
 import { startCluster } from "@blumfeld/testkit";
 import { expect, test } from "vitest";
 
-test("a quiet leader stays; a killed broker comes back within its session", { timeout: 60_000 }, async () => {
+test("a quiet leader stays; a killed broker comes back within its session", async () => {
   await using cluster = await startCluster({
     brokers: 3,
     properties: {
@@ -29,9 +29,7 @@ test("a quiet leader stays; a killed broker comes back within its session", { ti
   expect(nodes.map(({ nodeId }) => nodeId).sort()).toEqual([1, 2, 3]);
 });
 
-test("the session of a broker that died with its active controller began with its last sign of life, not with the next controller", {
-  timeout: 60_000,
-}, async () => {
+test("the session of a broker that died with its active controller began with its last sign of life, not with the next controller", async () => {
   const sessionMs = 9_000;
   await using cluster = await startCluster({ brokers: 3, properties: { "broker.session.timeout.ms": sessionMs } });
   const admin = cluster.admin();

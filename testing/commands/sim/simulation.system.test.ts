@@ -18,7 +18,7 @@ describe("a simulated quorum", () => {
       const { failure, trace } = await runQuorumSeed(seed);
       expect(failure, trace).toBeNull();
     }
-  }, 60_000);
+  });
 
   test("has one history for a seed, and another for the next", async () => {
     const first = await runQuorumSeed(7);
@@ -26,7 +26,7 @@ describe("a simulated quorum", () => {
     const other = await runQuorumSeed(8);
     expect(again.hash).toBe(first.hash);
     expect(other.hash).not.toBe(first.hash);
-  }, 60_000);
+  });
 
   test.each(["vote-not-on-disk", "acknowledged-at-write", "old-epoch-committed"])(
     "finds the fault %s",
@@ -40,7 +40,6 @@ describe("a simulated quorum", () => {
         takeOut();
       }
     },
-    60_000,
   );
 });
 
@@ -51,7 +50,7 @@ describe("a simulated cluster", () => {
     expect(first.failure, first.trace).toBeNull();
     expect(first.committedCount).toBeGreaterThan(100);
     expect(again.hash).toBe(first.hash);
-  }, 60_000);
+  });
 
   test("ends balanced, and with only the operator's throttles", async () => {
     const { failure, trace } = await runClusterSeed(6);
@@ -65,5 +64,5 @@ describe("a simulated group of Connect's workers", () => {
       const { failure, trace } = runConnectSeed(seed);
       expect(failure, trace).toBeNull();
     }
-  }, 60_000);
+  });
 });

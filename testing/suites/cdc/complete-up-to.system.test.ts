@@ -21,7 +21,6 @@ interface Subject {
   insert(id: number): Promise<unknown>;
 }
 
-const timeout = 120_000;
 /** Longer than the interval of marks. */
 const frozenMs = 7000;
 
@@ -71,7 +70,7 @@ async function checkProofs({ configAt, connector, insert, port }: Subject): Prom
   proxy.restore();
 }
 
-test.for(["on", "off"])("PostgreSQL with synchronous_commit=%s", { timeout }, async (mode) => {
+test.for(["on", "off"])("PostgreSQL with synchronous_commit=%s", async (mode) => {
   const runs = await PostgresRuns.start();
   onTestFinished(() => runs.close());
   await runs.client.query(`CREATE TABLE orders (id int PRIMARY KEY); SET synchronous_commit = ${mode}`);
@@ -87,7 +86,7 @@ test.for(["on", "off"])("PostgreSQL with synchronous_commit=%s", { timeout }, as
 test.for([
   { name: "MariaDB", connector: mariadbCdc, start: startMariadb },
   { name: "MySQL", connector: mysqlCdc, start: startMysql },
-])("$name", { timeout }, async ({ connector, start }) => {
+])("$name", async ({ connector, start }) => {
   await using broker = await startBroker({ storage: "memory", port: 0 });
   await using server = await start(["--log-bin=bin", "--binlog-format=ROW", "--server-id=1"]);
   const login = { host: "127.0.0.1", port: server.port, user: "blumfeld", password: databasePassword };
@@ -126,7 +125,7 @@ test.for([
     uriSetting: "connection.uri",
     config: { "startup.mode": "copy_existing", "poll.max.batch.size": "2", "poll.await.time.ms": "500" },
   },
-])("$connector.name", { timeout }, async ({ config, connector, uriSetting }) => {
+])("$connector.name", async ({ config, connector, uriSetting }) => {
   await using set = await startReplicaSet(1);
   await checkProofs({
     connector,

@@ -25,9 +25,7 @@ const withoutPositions: typeof mariadbCdc = {
   },
 };
 
-test("names in any case, transactions of other servers, and signals from a file", {
-  timeout: 120_000,
-}, async () => {
+test("names in any case, transactions of other servers, and signals from a file", async () => {
   await using broker = await startBroker({ storage: "memory", port: 0 });
   await using server = await startMariadb(options);
   const login = { host: "127.0.0.1", port: server.port, user: "blumfeld", password: databasePassword };
@@ -77,7 +75,7 @@ test("names in any case, transactions of other servers, and signals from a file"
   rmSync(folder, { recursive: true, force: true });
 });
 
-test("a dry run shows rows, and writes no schema history", { timeout: 120_000 }, async () => {
+test("a dry run shows rows, and writes no schema history", async () => {
   await using broker = await startBroker({ storage: "memory", port: 0 });
   await using server = await startMariadb(options);
   const login = { host: "127.0.0.1", port: server.port, user: "blumfeld", password: databasePassword };

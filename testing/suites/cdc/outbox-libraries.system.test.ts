@@ -27,7 +27,7 @@ beforeAll(async () => {
   load = createRequire(join(installed, "package.json"));
   postgres = await PostgresRuns.start();
 }, installMsMax);
-afterAll(() => postgres?.close(), 60_000);
+afterAll(() => postgres?.close());
 
 interface Library {
   readonly database: Database<unknown>;
@@ -56,7 +56,7 @@ const libraries: Readonly<Record<string, (pool: pg.Pool) => Library>> = {
   },
 };
 
-describe.each(Object.keys(libraries))("%s", { timeout: 240_000 }, (name) => {
+describe.each(Object.keys(libraries))("%s", (name) => {
   let url: string;
   let pool: pg.Pool;
   let library: Library;
@@ -65,7 +65,7 @@ describe.each(Object.keys(libraries))("%s", { timeout: 240_000 }, (name) => {
     url = `postgresql://postgres:${encodeURIComponent(databasePassword)}@127.0.0.1:${postgres.server.port}/${name}`;
     pool = new pg.Pool({ connectionString: url });
     library = libraries[name]!(pool);
-  }, 60_000);
+  });
   afterAll(() => pool.end());
 
   describe("run", () => testDatabaseRuns(() => library.database));

@@ -24,19 +24,19 @@ beforeAll(async () => {
   // The tests end connections on purpose.
   pool.on("error", () => {});
   database = pgDatabase(pool);
-}, 120_000);
+});
 afterAll(async () => {
   await pool?.end();
   await runs?.close();
-}, 60_000);
+});
 
 const patiently = { timeout: 60_000 };
 const member = { isolationLevel: "read_committed", autoOffsetReset: "earliest" } as const;
 const column = async (text: string) => (await runs.client.query({ text, rowMode: "array" })).rows.flat();
 
-describe("run", { timeout: 60_000 }, () => testDatabaseRuns(() => database));
+describe("run", () => testDatabaseRuns(() => database));
 
-test("a stalled member commits nothing, and does not hold up its successor", patiently, async () => {
+test("a stalled member commits nothing, and does not hold up its successor", async () => {
   await using cluster = await startCluster();
   const payments = await cluster.createTopic();
   await payments.send(["1", "2", "3", "4"].map((value) => ({ value })));
@@ -67,9 +67,7 @@ test("a stalled member commits nothing, and does not hold up its successor", pat
   await stopFirst();
 });
 
-test("each committed order is charged once and in order, although the relay is killed", {
-  timeout: 240_000,
-}, async () => {
+test("each committed order is charged once and in order, although the relay is killed", async () => {
   await using cluster = await startCluster();
   const { bootstrapServers } = cluster;
   const folder = mkdtempSync(join(tmpdir(), "blumfeld-outbox-"));

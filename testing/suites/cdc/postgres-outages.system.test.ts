@@ -11,12 +11,12 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { type Fields, PostgresRuns, run, shown } from "../../commands/compat/cdc/postgres-runs.ts";
 import { letTimePass } from "../../support/real-time.ts";
 
-describe("PostgresCdc during outages", { timeout: 120_000 }, () => {
+describe("PostgresCdc during outages", () => {
   let runs: PostgresRuns;
   beforeAll(async () => {
     runs = await PostgresRuns.start();
-  }, 120_000);
-  afterAll(() => runs?.close(), 60_000);
+  });
+  afterAll(() => runs?.close());
 
   test("an incremental snapshot brings no row back that is older than a commit which still waits for a standby", async () => {
     const { client } = runs;

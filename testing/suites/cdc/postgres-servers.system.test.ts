@@ -9,15 +9,13 @@ import { Capture } from "../../commands/compat/cdc/postgres-capture.ts";
 import { PostgresRuns, shown } from "../../commands/compat/cdc/postgres-runs.ts";
 import { databasePassword } from "../../commands/compat/connect/databases.ts";
 
-vi.setConfig({ testTimeout: 120_000 });
-
 let runs: PostgresRuns;
 const sql = async (text: string) => (await runs.client.query(text)).rows;
 beforeAll(async () => {
   runs = await PostgresRuns.start();
   await sql("CREATE ROLE reader LOGIN REPLICATION PASSWORD 'reader'");
-}, 120_000);
-afterAll(() => runs?.close(), 60_000);
+});
+afterAll(() => runs?.close());
 
 const reader = { "database.user": "reader", "database.password": "reader" };
 const given = { "publication.autocreate.mode": "disabled" };

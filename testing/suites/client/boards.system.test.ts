@@ -22,7 +22,7 @@ beforeAll(async () => {
   await consumer.commit();
   const text = await (await fetch(broker.metricsUrl!)).text();
   names = new Set(Array.from(text.matchAll(/^([a-z_][a-z0-9_]*)[{ ]/gim), ([, name]) => name!));
-}, 60_000);
+});
 afterAll(() => broker?.close());
 
 function askedIn(expression: string): string[] {
@@ -96,4 +96,4 @@ test("KMinion's series, with the labels that its documentation shows", async () 
     expect(values("consumer_group_topic_lag")).toEqual(["1"]);
     expect(values("consumer_group_offset_commits_total")).toEqual(["1"]);
   }
-}, 60_000);
+});

@@ -230,7 +230,7 @@ describe.each(protocols)("the %s protocol", (groupProtocol) => {
     expect(count).toBe(400);
   });
 
-  test("members that come and go while handlers run lose nothing and repeat nothing", { timeout: 60_000 }, async () => {
+  test("members that come and go while handlers run lose nothing and repeat nothing", async () => {
     const topic = named("moving");
     await filled(topic, 6, 1500, 60);
     const handled = new Map<string, number>();

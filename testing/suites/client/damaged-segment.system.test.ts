@@ -44,7 +44,7 @@ beforeAll(async () => {
   for (const [partition, [, damage]] of damages.entries())
     await damage(join(directory, `${topic}-${partition}`, "00000000000000000001.log"));
   broker = await startBroker({ dataDirectory: directory, port: 0 });
-}, 60_000);
+});
 afterAll(async () => {
   await broker.close();
   rmSync(directory, { recursive: true, force: true });

@@ -11,7 +11,6 @@ import { StreamsBuilder } from "@blumfeld/streams";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { World } from "../streams/world.ts";
 
-vi.setConfig({ testTimeout: 120_000 });
 const soon = { timeout: 50_000, interval: 100 };
 const world = new World({
   "group.initial.rebalance.delay.ms": 0,

@@ -49,7 +49,7 @@ test("members understand each other's subscriptions and shares", () => {
   );
 });
 
-test("a service moves over process by process: one group has members of both", { timeout: 90_000 }, async () => {
+test("a service moves over process by process: one group has members of both", async () => {
   await using broker = await startBroker({
     storage: "memory",
     port: 0,

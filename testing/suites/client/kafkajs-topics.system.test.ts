@@ -57,7 +57,7 @@ async function failureOf(work: () => Promise<unknown>) {
   return { name, type, code, retriable, cause: { name: reported.name, type: reported.type, code: reported.code } };
 }
 
-test("messages of any size go where the topic allows them", { timeout: 60_000 }, async () => {
+test("messages of any size go where the topic allows them", async () => {
   const seen = await bySide(async ({ admin, kafka, named }) => {
     const topic = named("large");
     const configEntries = [{ name: "max.message.bytes", value: "50000000" }];
@@ -90,7 +90,7 @@ test("messages of any size go where the topic allows them", { timeout: 60_000 },
   expect(seen.ours).toEqual(seen.theirs);
 });
 
-test("a topic made again with fewer partitions gets its messages in these", { timeout: 60_000 }, async () => {
+test("a topic made again with fewer partitions gets its messages in these", async () => {
   const seen = await bySide(async ({ admin, kafka, named }) => {
     const topic = named("again");
     const producer = kafka.producer();
@@ -112,7 +112,7 @@ test("a topic made again with fewer partitions gets its messages in these", { ti
   expect(seen.ours.slice(0, 2)).toEqual(seen.theirs.slice(0, 2));
 });
 
-test("a deleted topic stays deleted with allowAutoTopicCreation false", { timeout: 60_000 }, async () => {
+test("a deleted topic stays deleted with allowAutoTopicCreation false", async () => {
   const seen = await bySide(async ({ admin, kafka, named }) => {
     const topic = named("deleted");
     await admin.createTopics({ topics: [{ topic, numPartitions: 1 }] });
@@ -128,7 +128,7 @@ test("a deleted topic stays deleted with allowAutoTopicCreation false", { timeou
   expect(seen.ours).toEqual(seen.theirs);
 });
 
-test("what is refused has kafkajs's names, types and codes", { timeout: 60_000 }, async () => {
+test("what is refused has kafkajs's names, types and codes", async () => {
   const seen = await bySide(async ({ admin, kafka, named }) => {
     const topic = named("small");
     const none = named("none");

@@ -46,7 +46,7 @@ beforeAll(async () => {
   bootstrapServers = broker.bootstrap;
   await using producer = new Producer({ bootstrapServers });
   await producer.send(oldMessages.map((_, partition) => ({ topic, partition, ...newRecord })));
-}, 60_000);
+});
 afterAll(async () => {
   await broker.close();
   rmSync(directory, { recursive: true, force: true });
@@ -74,7 +74,7 @@ test("a consumer reads all records, and finds them by time", async () => {
   expect(partitions.map((_, at) => found[at]?.offset)).toEqual(wanted);
 });
 
-test("a share group gets each record", { timeout: 60_000 }, async () => {
+test("a share group gets each record", async () => {
   await using admin = new Admin({ bootstrapServers });
   const changes = [{ name: "share.auto.offset.reset", operation: "set", value: "earliest" }] as const;
   await admin.alterConfigs([{ type: "group", name: "sharers", changes }]);

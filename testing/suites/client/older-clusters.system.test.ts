@@ -4,12 +4,8 @@ import { expect, test } from "vitest";
 import { releaseNamed } from "../../commands/compat/versions/releases.ts";
 import { checkPlayed } from "../../commands/compat/versions/run.ts";
 
-test.each(["2.1", "2.8"])(
-  "producer, consumer, groups, transactions and admin work with Kafka %s",
-  async (name) => {
-    const checks = await checkPlayed(releaseNamed(name));
-    expect(checks.filter(({ ok }) => !ok)).toEqual([]);
-    expect(checks.length).toBeGreaterThan(15);
-  },
-  60_000,
-);
+test.each(["2.1", "2.8"])("producer, consumer, groups, transactions and admin work with Kafka %s", async (name) => {
+  const checks = await checkPlayed(releaseNamed(name));
+  expect(checks.filter(({ ok }) => !ok)).toEqual([]);
+  expect(checks.length).toBeGreaterThan(15);
+});

@@ -27,4 +27,4 @@ test("records without keys go to leaders in the producer's rack, or anywhere if 
   expect(await partitionsFrom("rack2")).toEqual([1, 3]);
   expect(await partitionsFrom("elsewhere")).toEqual([0, 1, 2, 3]);
   expect(() => new Producer({ bootstrapServers, partitionerRackAware: true })).toThrow("set rack");
-}, 60_000);
+});

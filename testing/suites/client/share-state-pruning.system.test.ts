@@ -9,7 +9,7 @@ import { expect, test } from "vitest";
 
 const stateTopic = "__share_group_state";
 
-test("cut back, and nothing is forgotten or done twice", { timeout: 60_000 }, async () => {
+test("cut back, and nothing is forgotten or done twice", async () => {
   const dataDirectory = mkdtempSync(join(tmpdir(), "share-pruning-"));
   const start = (): Promise<RunningBroker> =>
     startBroker({

@@ -6,7 +6,7 @@ import { expect, test } from "vitest";
 const lateId = 3;
 const names = ["billing", "shipping"];
 
-test("lists include what a broker has that started after the last metadata", { timeout: 90_000 }, async () => {
+test("lists include what a broker has that started after the last metadata", async () => {
   await using cluster = await startCluster({ brokers: 3 });
   const writer = cluster.admin();
   await writer.createTopic({ name: "orders", partitions: 1 });

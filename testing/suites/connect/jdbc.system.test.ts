@@ -18,7 +18,6 @@ import { certificateFiles } from "../../commands/compat/connect/jdbc-servers.ts"
 import { recordMaker, startSink, startSource } from "../../support/connect/connector-lab.ts";
 import { checkDatabase, type TestDatabase } from "./jdbc-checks.ts";
 
-const startMsMax = 120_000;
 const file = await certificateFiles();
 const withTls = [`--ssl-cert=${file("server.crt")}`, `--ssl-key=${file("server.key")}`];
 
@@ -152,7 +151,7 @@ describe.each(kinds)("$name", (kind) => {
   beforeAll(async () => {
     server = await kind.start();
     Object.assign(config, { "connection.url": kind.url(server.port) });
-  }, startMsMax);
+  });
   afterAll(() => server[Symbol.asyncDispose]());
   const config = { "connection.user": kind.user, "connection.password": databasePassword } as Config;
   const execute = kind.execute(() => server);
@@ -225,7 +224,7 @@ describe.each(kinds)("$name", (kind) => {
     }
   });
 
-  test("a server that is killed while records are written and read", { timeout: 180_000 }, async () => {
+  test("a server that is killed while records are written and read", async () => {
     const make = recordMaker("survivor");
     const schema = struct({ n: schemaOf("int32"), pad: schemaOf("string") });
     const rounds = Array.from({ length: 12 }, (_, round) =>

@@ -110,4 +110,4 @@ test("rows go where the manuals say", async () => {
   for (const database of [shop, copy]) database.close();
   api.closeAllConnections();
   api.close();
-}, 240_000);
+});

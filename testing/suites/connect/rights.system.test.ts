@@ -83,7 +83,7 @@ afterAll(async () => {
   await registry.close();
   await cluster.close();
   rmSync(folder, { recursive: true });
-}, 120_000);
+});
 
 const until = <Result>(check: () => Result | Promise<Result>) =>
   vi.waitUntil(check, { timeout: 180_000, interval: 200 });
@@ -128,7 +128,7 @@ async function firstValues(topic: string, count: number): Promise<string[]> {
   return values;
 }
 
-describe.concurrent("Connect with logins", { timeout: 180_000 }, () => {
+describe.concurrent("Connect with logins", () => {
   test("a configuration needs its owner's rights for all that it leads to", async ({ expect }) => {
     const own = sink("olga", "olga-in");
     const jdbc = (url: string) => ({ "connector.class": "JdbcSink", "connection.url": url });

@@ -51,13 +51,13 @@ describe("a console for several clusters", () => {
     const clusters = `test=${open},prod=${prod},twin=${prod},down=127.0.0.1:1`;
     lab = use(await ConsoleLab.start({ console: { "blumfeld.cluster.label": "dev", "blumfeld.clusters": clusters } }));
     await lab.admin.createTopic({ name: "of-dev" });
-  }, msMax);
+  });
   afterAll(async () => {
     for (const part of started.reverse()) await part[Symbol.asyncDispose]();
     rmSync(folder, { recursive: true });
-  }, msMax);
+  });
 
-  test("the menu leads to the same list of another cluster, and to its login", { timeout: msMax }, async () => {
+  test("the menu leads to the same list of another cluster, and to its login", async () => {
     const { page } = await lab.open("#/topics");
     const topics = async (): Promise<string[]> => page.locator("td .opener").allInnerTexts();
     const shows = (name: string) => vi.waitFor(async () => expect(await topics()).toEqual([name]), msMax / 2);
@@ -81,7 +81,7 @@ describe("a console for several clusters", () => {
     await shows("of-dev");
   });
 
-  test("a login counts for its own cluster only", { timeout: msMax }, async () => {
+  test("a login counts for its own cluster only", async () => {
     const [prod, twin] = ["prod", "twin"].map((name) => new ConsoleClient(`${lab.url}/clusters/${name}`));
     const response = await prod!.send("api/login", { user: "ann", password: "secret" });
     prod!.cookie = response.headers.get("set-cookie")!.split(";")[0]!;
@@ -90,7 +90,7 @@ describe("a console for several clusters", () => {
     expect(await twin!.get("api/topics")).toMatchObject({ code: "LOGIN_NEEDED" });
   });
 
-  test("a page's address gets its slash, and HTTP/2 reaches every cluster", { timeout: msMax }, async () => {
+  test("a page's address gets its slash, and HTTP/2 reaches every cluster", async () => {
     expect((await fetch(`${lab.url}/clusters/test`)).url).toBe(`${lab.url}/clusters/test/`);
     expect((await fetch(`${lab.url}/clusters/tester/api/session`)).status).toBe(404);
     const connection = connect(lab.url);
@@ -99,7 +99,7 @@ describe("a console for several clusters", () => {
     expect(JSON.parse(text).cluster.bootstrap).toBe(open);
   });
 
-  test("read-only applies to all clusters, and the environment to the first", { timeout: msMax }, async () => {
+  test("read-only applies to all clusters, and the environment to the first", async () => {
     const other = file("other.properties", [`bootstrap.servers=${open}`, "blumfeld.read.only=false"]);
     await using web = await startConsole({
       port: 0,

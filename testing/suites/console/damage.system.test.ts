@@ -7,7 +7,7 @@ import { buildPage } from "../../support/console/lab.ts";
 import { startDamagedCluster } from "../../support/damaged-cluster.ts";
 import { runBlumWith } from "../../support/run-blum.ts";
 
-test("a loss on the overview leads to the damage and the repairs", { timeout: 120_000 }, async () => {
+test("a loss on the overview leads to the damage and the repairs", async () => {
   const bootstrapServers = await startDamagedCluster();
   await runBlumWith({}, "cluster", "scrub", "-b", bootstrapServers);
   process.exitCode = undefined;

@@ -29,32 +29,28 @@ describe("the console's page with a login", () => {
   }, 2 * msMax);
   afterAll(() => lab?.[Symbol.asyncDispose]());
 
-  test(
-    "check 55: a record that is being written outlives the session",
-    async () => {
-      const { page } = await lab.open("#/topics/orders");
-      const logIn = async (password: string): Promise<void> => {
-        await page.getByLabel("User", { exact: true }).fill("console");
-        await page.getByLabel("Password").fill(password);
-        await page.keyboard.press("Enter");
-      };
-      await logIn("wrong");
-      await page.getByText("the cluster does not accept this name and password").waitFor();
-      await logIn("own-secret");
-      await page.getByText("No records here").waitFor();
-      await page.getByRole("button", { name: "Send record…" }).click();
-      const value = page.getByLabel("Value", { exact: true });
-      // The login takes the focus as soon as any request is refused, so the text is typed before the session ends.
-      await value.fill("written before the session ended");
-      await page.context().clearCookies();
-      await page.getByRole("dialog", { name: "Log in to the cluster" }).waitFor();
-      await logIn("own-secret");
-      await page.getByRole("dialog", { name: "Log in to the cluster" }).waitFor({ state: "detached" });
-      expect(await value.inputValue()).toBe("written before the session ended");
-      await page.getByRole("button", { name: "Send", exact: true }).click();
-      await page.getByRole("dialog").waitFor({ state: "detached" });
-      await page.locator(".records td", { hasText: "written before the session ended" }).waitFor();
-    },
-    msMax,
-  );
+  test("check 55: a record that is being written outlives the session", async () => {
+    const { page } = await lab.open("#/topics/orders");
+    const logIn = async (password: string): Promise<void> => {
+      await page.getByLabel("User", { exact: true }).fill("console");
+      await page.getByLabel("Password").fill(password);
+      await page.keyboard.press("Enter");
+    };
+    await logIn("wrong");
+    await page.getByText("the cluster does not accept this name and password").waitFor();
+    await logIn("own-secret");
+    await page.getByText("No records here").waitFor();
+    await page.getByRole("button", { name: "Send record…" }).click();
+    const value = page.getByLabel("Value", { exact: true });
+    // The login takes the focus as soon as any request is refused, so the text is typed before the session ends.
+    await value.fill("written before the session ended");
+    await page.context().clearCookies();
+    await page.getByRole("dialog", { name: "Log in to the cluster" }).waitFor();
+    await logIn("own-secret");
+    await page.getByRole("dialog", { name: "Log in to the cluster" }).waitFor({ state: "detached" });
+    expect(await value.inputValue()).toBe("written before the session ended");
+    await page.getByRole("button", { name: "Send", exact: true }).click();
+    await page.getByRole("dialog").waitFor({ state: "detached" });
+    await page.locator(".records td", { hasText: "written before the session ended" }).waitFor();
+  });
 });

@@ -36,7 +36,6 @@ const shareKeysFrom = 6;
  * responds.
  */
 const answerMsMax = 300;
-const sweepMsMax = 180_000;
 
 /**
  * Valid values for the fields that a coordinator checks before it looks at a request's other fields. All other numbers in a request are 0, and other texts are
@@ -119,7 +118,7 @@ beforeAll(async () => {
 });
 afterAll(() => broker.close());
 
-test("no number of a client's becomes an error of the server", { timeout: sweepMsMax }, async () => {
+test("no number of a client's becomes an error of the server", async () => {
   const port = Number(broker.bootstrap.split(":")[1]);
   await using asker = new Asker([port]);
   await asker.createTopic(topic, [broker.nodeId], 1);

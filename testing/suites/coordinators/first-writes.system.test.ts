@@ -21,7 +21,7 @@ async function begun(asker: Asker, transactionalId: string): Promise<Identity> {
   return { producerEpoch, producerId };
 }
 
-test("a transaction that cannot complete holds up no other producer's first write", { timeout: 60_000 }, async () => {
+test("a transaction that cannot complete holds up no other producer's first write", async () => {
   // With these settings, a request that waits for the stuck transaction waits as long as the whole test. If another producer's request had to queue behind it,
   // the test would fail.
   const properties = {

@@ -4,7 +4,6 @@ import { beforeAll, describe, expect, test } from "vitest";
 import { readAnswers } from "./answer-file.ts";
 import { type Matrix, matrixProperties, runMatrix, stoppedNode } from "./matrix.ts";
 
-const runMsMax = 120_000;
 const cellCountMin = 600;
 const kafkas = readAnswers();
 let ours: Matrix;
@@ -14,7 +13,7 @@ beforeAll(async () => {
   const [stopped, ...others] = [...cluster.nodes].sort((one) => (one.nodeId === stoppedNode ? -1 : 1));
   const ports = others.map(({ bootstrap }) => Number(bootstrap.split(":")[1]));
   ours = await runMatrix(ports, () => stopped!.stop());
-}, runMsMax);
+});
 
 describe.each([...kafkas])("a transaction that is %s", (situation, rows) => {
   test.each(rows.map((row) => [row.request, row.answers] as const))("%s", (request, answers) => {

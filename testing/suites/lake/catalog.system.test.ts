@@ -63,7 +63,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true, maxRetries: 10 });
 }, patience.timeout);
 
-test("a staged table has the folder for its manifests", patience, async () => {
+test("a staged table has the folder for its manifests", async () => {
   const { text } = await post(`${shop}/tables`, { name: "staged", schema: sampleView.schema, "stage-create": true });
   expect(existsSync(fileURLToPath(`${JSON.parse(text).metadata.location}/metadata`))).toBe(true);
 });
@@ -88,7 +88,7 @@ test("after compaction, a second instance has whole transactions, and takes new 
   }
 });
 
-test("kill -9 amid transactions leaves the tables alike", patience, async () => {
+test("kill -9 amid transactions leaves the tables alike", async () => {
   await expect.poll(() => transact(), patience).toBe(204);
   const before = step;
   const processes = new Set(command.processes().values());
@@ -105,7 +105,7 @@ test("kill -9 amid transactions leaves the tables alike", patience, async () => 
   expect(found[0]).toBeGreaterThan(before);
 });
 
-test("a backup brings back the transactions and the view after the warehouse is lost", patience, async () => {
+test("a backup brings back the transactions and the view after the warehouse is lost", async () => {
   const before = [await steps(), await get(`${shop}/views/totals`)];
   await command.blum("backup", "start", join(folder, "backup"), "--once");
   await command.end("SIGTERM");
@@ -116,7 +116,7 @@ test("a backup brings back the transactions and the view after the warehouse is 
   expect(await transact()).toBe(204);
 });
 
-test("the list of routes and fields is true", patience, async () => {
+test("the list of routes and fields is true", async () => {
   const differences = await fieldListDifferences(catalogFields, {
     url,
     params: { namespace: "shop", table: "a", view: "totals" },

@@ -14,7 +14,6 @@ import { databasePassword as password, startPostgresql } from "../../commands/co
 import { mustRun } from "../../commands/compat/runner/process.ts";
 import { runBlumWith } from "../../support/run-blum.ts";
 
-vi.setConfig({ testTimeout: 180_000 });
 const patience = { timeout: 90_000, interval: 500 };
 const folder = mkdtempSync(join(tmpdir(), "blumfeld-history-"));
 const settings = ["wal_level=logical", "fsync=off"];

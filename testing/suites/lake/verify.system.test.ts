@@ -10,7 +10,7 @@ import { openSqlite } from "@blumfeld/connectors/jdbc/dialect/sqlite-driver.ts";
 import { startConsole } from "@blumfeld/console";
 import { startBroker } from "blumfeld";
 import pg from "pg";
-import { afterAll, expect, test, vi } from "vitest";
+import { afterAll, expect, test } from "vitest";
 import { databasePassword as password, startPostgresql } from "../../commands/compat/connect/databases.ts";
 import { startElasticsearch } from "../../commands/compat/connect/search.ts";
 import { accessibilityFindings, openPage, startBrowser } from "../../support/console/browser.ts";
@@ -18,7 +18,6 @@ import { buildPage } from "../../support/console/lab.ts";
 import { runBlumWith } from "../../support/run-blum.ts";
 import { passwordOf, startSecuredCluster } from "../../support/service/secured-cluster.ts";
 
-vi.setConfig({ testTimeout: 120_000 });
 const warehouse = mkdtempSync(join(tmpdir(), "blumfeld-verify-"));
 const [broker, database] = await Promise.all([
   startBroker({ storage: "memory", port: 0, properties: { "group.initial.rebalance.delay.ms": 0 } }),

@@ -70,7 +70,7 @@ async function blumAs(bootstrap: string, user: User, words: string): Promise<str
   return `${code}: ${texts.join("")}`;
 }
 
-test("the balancer and its users work with the listed permissions", { timeout: 180_000 }, async () => {
+test("the balancer and its users work with the listed permissions", async () => {
   await using cluster = await startCluster({ brokers: 4, properties: brokerProperties });
   const bootstrapServers = cluster.bootstrap;
   const client = {

@@ -43,9 +43,7 @@ async function readAudit(isThere: (entries: readonly Said[]) => boolean): Promis
   }
 }
 
-test("while it is on, attempts and logins are told; a thousand equal ones in few records", {
-  timeout: 60_000,
-}, async () => {
+test("while it is on, attempts and logins are told; a thousand equal ones in few records", async () => {
   const admin = new Admin(as("admin", "a"));
   const alice = new Admin(as("alice", "b"));
   const producer = new Producer({ ...as("admin", "a"), lingerMs: 0 });

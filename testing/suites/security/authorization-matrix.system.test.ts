@@ -5,7 +5,6 @@ import { readAnswers } from "./authorization/answer-file.ts";
 import { type MatrixRow, matrixProperties, runMatrix } from "./authorization/matrix.ts";
 import { matrixPlans } from "./authorization/plans.ts";
 
-const runMsMax = 120_000;
 const cellCountMin = 12_000;
 
 describe.each(matrixPlans.map((plan) => [plan.name, plan] as const))("%s", (_name, plan) => {
@@ -19,7 +18,7 @@ describe.each(matrixPlans.map((plan) => [plan.name, plan] as const))("%s", (_nam
     const properties = { ...matrixProperties(plan), "controller.quorum.voters": "1@127.0.0.1:9093" };
     broker = await startBroker({ storage: "memory", port: 0, properties });
     ours = new Map((await runMatrix(broker.port, plan)).map((row) => [row.name, row]));
-  }, runMsMax);
+  });
   afterAll(() => broker.close());
 
   /** Returns the answers with the principals' names as keys, so that a failed comparison names the principal. */

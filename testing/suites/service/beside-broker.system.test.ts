@@ -26,7 +26,7 @@ beforeAll(async () => {
   const { bundleOptions } = (await import(optionsFile)) as { bundleOptions: BuildOptions };
   const entryPoints = { blum: join(root, "testing", "support", "service", "blum-with-echo.ts") };
   await build({ ...bundleOptions, absWorkingDir: root, entryPoints, outdir: bundle });
-}, 120_000);
+});
 afterEach(() => blum?.signal("SIGKILL"));
 afterAll(() => {
   for (const path of [bundle, folder]) rmSync(path, { recursive: true, force: true });
@@ -114,7 +114,7 @@ test.each([
   await expect.poll(() => errors.join("\n")).toMatch(said);
 });
 
-test("with --secure it is encrypted, and the cluster's users log in", { timeout: 120_000 }, async () => {
+test("with --secure it is encrypted, and the cluster's users log in", async () => {
   const { next } = start("--secure", "--data", join(folder, "secured"), "--with", "echo");
   const { secureDirectory = "" } = await next();
   const { url } = await next();
@@ -135,7 +135,7 @@ test("with --secure it is encrypted, and the cluster's users log in", { timeout:
   expect(await statusWith("app:wrong")).toBe(401);
 });
 
-test("beside three brokers it knows all of them", { timeout: 180_000 }, async () => {
+test("beside three brokers it knows all of them", async () => {
   const { ended, next } = start("--brokers", "3", "--data", join(folder, "three"), "--with", "echo");
   const { bootstrap } = await next();
   const { url } = await next();

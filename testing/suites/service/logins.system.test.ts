@@ -60,7 +60,7 @@ beforeAll(async () => {
     },
   });
   await (await fetchAs("echo", "/lines", { method: "POST", body: "first" })).text();
-}, 60_000);
+});
 afterAll(async () => {
   await Promise.all([byPassword?.close(), byCertificate?.close()]);
   await broker?.close();

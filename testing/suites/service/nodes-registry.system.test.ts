@@ -10,7 +10,7 @@ import { startCommand } from "../../support/service/started-command.ts";
 
 const blum = fileURLToPath(new URL("../../../bin/blum", import.meta.url));
 
-test("a node accepts the id of a registered schema, and refuses another", { timeout: 180_000 }, async () => {
+test("a node accepts the id of a registered schema, and refuses another", async () => {
   const folder = mkdtempSync(join(tmpdir(), "blumfeld-nodes-registry-"));
   const command = await startCommand(blum, folder, ["--listen", "0", "--brokers", "1", "--with", "registry"]);
   onTestFinished(async () => {

@@ -78,7 +78,7 @@ beforeAll(async () => {
     { ...allow, resourceName: "orders", principal: "User:writer", operation: "write" },
     { ...allow, resourceName: "orders", principal: "User:reader", operation: "read" },
   ]);
-}, 60_000);
+});
 afterAll(async () => {
   await Promise.all(services.map((service) => service.close()));
   await broker?.close();
@@ -105,7 +105,7 @@ async function expectAclsToDecide(connectionOf: (user: User) => Promise<Registry
   await expect(writer!.register("secret-value", schema)).rejects.toMatchObject({ status: 403 });
 }
 
-test("a name and a password, in `blum schema` and in a serializer", { timeout: 60_000 }, async () => {
+test("a name and a password, in `blum schema` and in a serializer", async () => {
   const { url } = await start({ "authentication.method": "BASIC" });
   await expectAclsToDecide(async (user) => ({
     url,
@@ -146,7 +146,7 @@ test("a name and a password, in `blum schema` and in a serializer", { timeout: 6
   for await (const { value } of orders.messages(consumer.messages({ until: "end" }))) expect(value).toEqual({ id: 42 });
 });
 
-test("a token, which the broker checks", { timeout: 60_000 }, async () => {
+test("a token, which the broker checks", async () => {
   const { url } = await start({ "authentication.method": "BEARER", "schema.registry.group.id": "by-token" });
   const tokenFor = (user: string): Promise<string> =>
     new SignJWT({})
@@ -164,7 +164,7 @@ test("a token, which the broker checks", { timeout: 60_000 }, async () => {
   await expect(stranger.subjects()).rejects.toMatchObject({ status: 401 });
 });
 
-test("a certificate, also where another instance writes", { timeout: 60_000 }, async () => {
+test("a certificate, also where another instance writes", async () => {
   const properties = {
     "ssl.client.authentication": "REQUIRED",
     "ssl.principal.mapping.rules": "RULE:^.*CN=([^,]+).*$/$1/",

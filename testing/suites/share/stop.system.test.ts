@@ -10,7 +10,7 @@ const program = fileURLToPath(new URL("stop-process.ts", import.meta.url));
 test.each([
   ["its state topic is being made", "free"],
   ["its state topic cannot be made", "blocked"],
-])("%s", { timeout: 60_000 }, async (_name, how) => {
+])("%s", async (_name, how) => {
   const args = ["--import", "tsx", program, how, `${stopMsMax}`];
   const { stdout } = await promisify(execFile)(process.execPath, args, { timeout: 55_000, killSignal: "SIGKILL" });
   const [phase, waitedMs] = stdout.trim().split(" ");

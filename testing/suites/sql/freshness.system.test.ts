@@ -7,10 +7,9 @@ import { freshnessPath, Pipelines, type StepReport } from "@blumfeld/core/freshn
 import { type RunningService, startService } from "@blumfeld/service";
 import { GatewayClient } from "@blumfeld/sql/client";
 import { sqlServiceOf } from "@blumfeld/sql/gateway";
-import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { afterAll, beforeAll, expect, test } from "vitest";
 import { type Subject, startMsMax, startSubject } from "../client/subject.ts";
 
-vi.setConfig({ testTimeout: 200_000 });
 const patiently = { timeout: 60_000, interval: 100 };
 const folder = mkdtempSync(join(tmpdir(), "blumfeld-job-freshness-"));
 let broker: Subject;

@@ -17,7 +17,6 @@ import { afterAll, expect, test, vi } from "vitest";
 import { runBlumWith } from "../../support/run-blum.ts";
 import { finalRows } from "../../support/sql-change-topics.ts";
 
-vi.setConfig({ testTimeout: 120_000, hookTimeout: 60_000 });
 const patience = { timeout: 30_000, interval: 500 };
 const folder = mkdtempSync(join(tmpdir(), "blumfeld-live-tables-"));
 const delays = { "group.initial.rebalance.delay.ms": 0, "group.streams.initial.rebalance.delay.ms": 0 };

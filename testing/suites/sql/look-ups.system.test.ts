@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import { databasePassword, startPostgresql } from "../../commands/compat/connect/databases.ts";
 import { finalRows } from "../../support/sql-change-topics.ts";
 
-test("a key that is too large for the database's column has no match", { timeout: 120_000 }, async () => {
+test("a key that is too large for the database's column has no match", async () => {
   await using server = await startPostgresql(["fsync=off"]);
   const client = new pg.Client({ host: "127.0.0.1", port: server.port, user: "postgres", password: databasePassword });
   const engine = new SqlEngine({});

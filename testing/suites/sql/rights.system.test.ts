@@ -152,7 +152,7 @@ const textBelow = (folder: string): string =>
     .map((entry) => readFileSync(join(entry.parentPath, entry.name), "latin1"))
     .join();
 
-describe.concurrent("a SQL gateway with logins", { timeout: 180_000 }, () => {
+describe.concurrent("a SQL gateway with logins", () => {
   test("has the topics that a user may use as tables, however a statement names them", async () => {
     await Promise.all([createTopic("a-in", "one", "two"), createTopic("a-out"), createTopic("a-secret", "salary")]);
     await cluster.add(

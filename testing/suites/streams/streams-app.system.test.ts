@@ -84,7 +84,7 @@ async function produce(topic: string, lines: readonly string[]) {
   await producer.send(lines.map((value, index) => ({ topic, key: String(index), value })));
 }
 
-test("words are counted, and another instance takes over with the state", { timeout: 60_000 }, async () => {
+test("words are counted, and another instance takes over with the state", async () => {
   await admin.createTopic({ name: "lines", partitions: 3 });
   await admin.createTopic({ name: "word-counts", partitions: 1 });
   const topology = wordCount("lines", "word-counts");
@@ -107,9 +107,7 @@ test("words are counted, and another instance takes over with the state", { time
   await second.close();
 });
 
-test("with exactly_once_v2 each result comes once, although instances fail again and again", {
-  timeout: 60_000,
-}, async () => {
+test("with exactly_once_v2 each result comes once, although instances fail again and again", async () => {
   await admin.createTopic({ name: "votes", partitions: 2 });
   await admin.createTopic({ name: "results", partitions: 1 });
   const voters = 200;
@@ -186,7 +184,7 @@ test("a closed window is sent once and stays closed, also after a restart", { ti
   await second.close();
 });
 
-test("processed records of repartition topics are deleted", { timeout: 60_000 }, async () => {
+test("processed records of repartition topics are deleted", async () => {
   for (const name of ["sentences", "sentence-words"]) await admin.createTopic({ name, partitions: 1 });
   const app = newApp("sentences", wordCount("sentences", "sentence-words"), { repartitionPurgeIntervalMs: 50 });
   await app.start();
@@ -199,7 +197,7 @@ test("processed records of repartition topics are deleted", { timeout: 60_000 },
   await app.close();
 });
 
-test("a stream is joined with a table and with a global table", { timeout: 60_000 }, async () => {
+test("a stream is joined with a table and with a global table", async () => {
   for (const name of ["orders", "customers"]) await admin.createTopic({ name, partitions: 2 });
   for (const name of ["countries", "letters"]) await admin.createTopic({ name, partitions: 1 });
   const builder = new StreamsBuilder();

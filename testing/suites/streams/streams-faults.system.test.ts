@@ -24,7 +24,7 @@ beforeAll(async () => {
       "group.streams.heartbeat.interval.ms": 100,
     },
   });
-}, timeout);
+});
 afterAll(async () => {
   await cluster.close();
   rmSync(directory, { recursive: true });
@@ -73,9 +73,7 @@ async function counting(name: string, options: Partial<KafkaStreamsOptions> = {}
   };
 }
 
-test("after commits that are refused with STALE_MEMBER_EPOCH, the tasks go on from their last one", {
-  timeout,
-}, async () => {
+test("after commits that are refused with STALE_MEMBER_EPOCH, the tasks go on from their last one", async () => {
   const { add, app, close, countIs, counts, read } = await counting("stale");
   await app.start();
   await add();
@@ -90,9 +88,7 @@ test("after commits that are refused with STALE_MEMBER_EPOCH, the tasks go on fr
   expect([app.state, app.failure]).toEqual(["closed", null]);
 });
 
-test("with the classic protocol, the leader tries again if the internal topics cannot be created yet", {
-  timeout,
-}, async () => {
+test("with the classic protocol, the leader tries again if the internal topics cannot be created yet", async () => {
   const { add, app, close, countIs } = await counting("leader", { groupProtocol: "classic", retryBackoffMs: 20 });
   const fault = cluster.fault.error({ api: "CreateTopics", error: "THROTTLING_QUOTA_EXCEEDED", times: 2 });
   await app.start();
@@ -102,9 +98,7 @@ test("with the classic protocol, the leader tries again if the internal topics c
   await close();
 });
 
-test("with exactly_once_v2, an application outlives an outage while its producer is replaced", {
-  timeout,
-}, async () => {
+test("with exactly_once_v2, an application outlives an outage while its producer is replaced", async () => {
   const options = { processingGuarantee: "exactly_once_v2", apiTimeoutMs: 3000, retryBackoffMs: 20 } as const;
   const { add, app, close, counts, countIs } = await counting("replaced", options);
   await app.start();
@@ -127,9 +121,7 @@ test("with exactly_once_v2, an application outlives an outage while its producer
   expect([counts, app.failure]).toEqual([["1", "2"], null]);
 });
 
-test("with offsetReset latest, only new records are read, and all of them although the first commit fails", {
-  timeout,
-}, async () => {
+test("with offsetReset latest, only new records are read, and all of them although the first commit fails", async () => {
   const options = { processingGuarantee: "exactly_once_v2" } as const;
   const { add, app, close, counts, countIs } = await counting("latest", options, "latest");
   await add();
@@ -144,7 +136,7 @@ test("with offsetReset latest, only new records are read, and all of them althou
   expect(counts).toEqual(["1", "2"]);
 });
 
-test("a paused application processes nothing until it is resumed", { timeout }, async () => {
+test("a paused application processes nothing until it is resumed", async () => {
   const { add, app, close, counts, countIs, read } = await counting("paused");
   app.pause();
   await app.start();

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { runKills } from "../../commands/streams-kills/run.ts";
 
-test("orders are joined and counted exactly once although instances are killed", { timeout: 180_000 }, async () => {
+test("orders are joined and counted exactly once although instances are killed", async () => {
   const { complaints, counted, findings, kills } = await runKills({
     orders: 20_000,
     instances: 2,

@@ -7,10 +7,9 @@ import { letTimePass } from "../../support/real-time.ts";
 import { World } from "./world.ts";
 
 const text = { key: string(), value: string() };
-const timeout = 60_000;
 const world = new World({ "log.retention.ms": 604_800_000 });
 
-test("a global table counts the records that it leaves out, and writes them to no topic", { timeout }, async () => {
+test("a global table counts the records that it leaves out, and writes them to no topic", async () => {
   await world.createTopics({ towns: 1, unread: 1 });
   await using producer = new Producer({ bootstrapServers: world.bootstrapServers });
   const rows = [
@@ -38,9 +37,7 @@ test("a global table counts the records that it leaves out, and writes them to n
   ).toEqual(["1 nullKey", "1 unreadable"]);
 });
 
-test("a global table whose serde fetches schemas is complete when the application has started", {
-  timeout,
-}, async () => {
+test("a global table whose serde fetches schemas is complete when the application has started", async () => {
   await world.createTopics({ rivers: 1, idle: 1 });
   const fetched = new Set<string>();
   const fetch = (schema: string) =>
@@ -62,9 +59,7 @@ test("a global table whose serde fetches schemas is complete when the applicatio
   expect((await app.query("rivers").all()).map(({ key }) => key)).toEqual(["Danube", "Elbe", "Rhine"]);
 });
 
-test("results that are refused or have no partition are written to the topic for dropped records", {
-  timeout,
-}, async () => {
+test("results that are refused or have no partition are written to the topic for dropped records", async () => {
   await world.createTopics({ sizes: 1, unwritten: 1 });
   await world.admin.createTopic({ name: "tight", partitions: 1, configs: { "max.message.bytes": "200" } });
   const builder = new StreamsBuilder();
@@ -79,9 +74,7 @@ test("results that are refused or have no partition are written to the topic for
   expect(await world.recordsOf("unwritten", 2)).toEqual(["nowhere=x", `large=${large}`]);
 });
 
-test("the topics for left-out records get the retention of the input, not that of a repartition topic", {
-  timeout,
-}, async () => {
+test("the topics for left-out records get the retention of the input, not that of a repartition topic", async () => {
   const value = "2592000000";
   await world.admin.createTopic({ name: "month", partitions: 1, configs: { "retention.ms": value } });
   await world.createTopics({ "month-dead": 1 });
@@ -98,7 +91,7 @@ test("the topics for left-out records get the retention of the input, not that o
   expect(described.flatMap(({ entries }) => entries)).toMatchObject([{ value }, { value }]);
 });
 
-test("no record is left out because the registry is unavailable for reading or writing", { timeout }, async () => {
+test("no record is left out because the registry is unavailable for reading or writing", async () => {
   await world.createTopics({ waiting: 1, waited: 1 });
   const outage = withFailureClass(new Error("the registry is away"), "unavailable");
   const failingTwice = () => {
@@ -118,7 +111,7 @@ test("no record is left out because the registry is unavailable for reading or w
   expect(await world.recordsOf("waited", 2)).toEqual(["a=1", "a=2"]);
 });
 
-test("a record above the default size limits becomes a dead letter", { timeout }, async () => {
+test("a record above the default size limits becomes a dead letter", async () => {
   await world.admin.createTopic({ name: "large", partitions: 1, configs: { "max.message.bytes": "3000000" } });
   await world.createTopics({ "large-dead": 1 });
   await using producer = new Producer({ bootstrapServers: world.bootstrapServers, requestBytesMax: 3e6 });

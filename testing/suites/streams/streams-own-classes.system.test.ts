@@ -36,7 +36,6 @@ class Words implements CustomStateStore {
 
 test.each(["at_least_once", "exactly_once_v2"] as const)(
   "with %s, a store of the program survives a restart, and a record goes to all partitions that the program names",
-  { timeout: 60_000 },
   async (processingGuarantee) => {
     const input = `in-${processingGuarantee}`;
     const output = `out-${processingGuarantee}`;

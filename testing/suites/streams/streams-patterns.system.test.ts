@@ -15,9 +15,7 @@ function copying(pattern: RegExp, output: string, offsetReset?: OffsetReset) {
   return builder.build();
 }
 
-test("topics that appear while the application runs are read, with all their partitions, and deleted ones no more", {
-  timeout,
-}, async () => {
+test("topics that appear while the application runs are read, with all their partitions, and deleted ones no more", async () => {
   await world.createTopics({ "shop-north": 1, "all-shops": 1, workshop: 1 });
   await using producer = new Producer({ bootstrapServers: world.bootstrapServers });
   await using app = world.newApp(copying(/shop-.*/, "all-shops"), { applicationId: "shops", metadataAgeMsMax: 200 });
@@ -48,7 +46,7 @@ test("topics that appear while the application runs are read, with all their par
   expect(app.failure).toBeNull();
 });
 
-test("a pattern has its own offsetReset", { timeout }, async () => {
+test("a pattern has its own offsetReset", async () => {
   await world.createTopics({ "old-1": 1, "new-1": 1, both: 1 });
   await using producer = new Producer({ bootstrapServers: world.bootstrapServers });
   await producer.send([

@@ -32,7 +32,7 @@ function recordingLogger() {
 const committed = async (group: string) => (await world.admin.listGroupOffsets(group)).map(({ offset }) => offset);
 const tasksOf = (app: KafkaStreams) => app.metadataForLocalThreads().flatMap(({ activeTasks }) => activeTasks);
 
-test("at least once can leave out aborted records, and the lag reaches 0 after transactions", { timeout }, async () => {
+test("at least once can leave out aborted records, and the lag reaches 0 after transactions", async () => {
   await world.createTopics({ payments: 1, paid: 1 });
   await using writer = new Producer({ bootstrapServers: world.bootstrapServers, transactionalId: "payer" });
   await writer.initTransactions();
@@ -139,7 +139,6 @@ test("close gives up a commit that takes too long, and releases the state", { ti
 
 test.each([{ groupProtocol: "streams" } as const, classic])(
   "an instance without tasks runs ($groupProtocol)",
-  { timeout },
   async (options) => {
     const name = `spare-${options.groupProtocol}`;
     await world.createTopics({ [name]: 1, [`${name}-out`]: 1 });
@@ -153,9 +152,7 @@ test.each([{ groupProtocol: "streams" } as const, classic])(
   },
 );
 
-test("global tables run without a group, and are read again after a pause that outlasts deletions", {
-  timeout,
-}, async () => {
+test("global tables run without a group, and are read again after a pause that outlasts deletions", async () => {
   await world.createTopics({ prices: 1 });
   await send("prices", ["tea", "milk"]);
   const builder = new StreamsBuilder();
@@ -173,9 +170,7 @@ test("global tables run without a group, and are read again after a pause that o
   await expect.poll(async () => (await app.query("prices").all()).map(({ key }) => key), patiently).toEqual(["milk"]);
 });
 
-test("a task warms up before it moves, and a static member gets its tasks back after a restart", {
-  timeout,
-}, async () => {
+test("a task warms up before it moves, and a static member gets its tasks back after a restart", async () => {
   await world.createTopics({ rows: 2 });
   const keys = Array.from({ length: 40 }, (_, index) => `key ${index}`);
   await send("rows", keys);

@@ -10,7 +10,7 @@ const text = { key: string(), value: string() };
 const timeout = 60_000;
 const world = new World();
 
-test("a store is read from the instance that has the key", { timeout }, async () => {
+test("a store is read from the instance that has the key", async () => {
   await world.createTopics({ asked: 4, answers: 1, towns: 1 });
   const builder = new StreamsBuilder();
   builder
@@ -85,7 +85,7 @@ test("a store is read from the instance that has the key", { timeout }, async ()
   for (const app of apps) await app.close();
 });
 
-test("a global table can be read only when it is complete", { timeout }, async () => {
+test("a global table can be read only when it is complete", async () => {
   await world.createTopics({ rivers: 1, unread: 1 });
   await using producer = new Producer({ bootstrapServers: world.bootstrapServers });
   await producer.send({ topic: "rivers", key: "a", value: "Danube" });
@@ -100,7 +100,7 @@ test("a global table can be read only when it is complete", { timeout }, async (
   expect([...storeCounts, app.stores("rivers").length]).toEqual([0, 0, 1]);
 });
 
-test("windows and sessions are read from the instance that has the key", { timeout }, async () => {
+test("windows and sessions are read from the instance that has the key", async () => {
   await world.createTopics({ clicks: 2 });
   const builder = new StreamsBuilder();
   const clicks = builder.stream("clicks", text).groupByKey();
@@ -139,9 +139,7 @@ test("windows and sessions are read from the instance that has the key", { timeo
   }
 });
 
-test("keys and values arrive as their serdes read them, page by page, and only with the login", {
-  timeout,
-}, async () => {
+test("keys and values arrive as their serdes read them, page by page, and only with the login", async () => {
   await world.createTopics({ days: 2 });
   class Day {
     readonly date: Date;

@@ -66,7 +66,7 @@ test("a task that waits for its state does not stop the others", { timeout }, as
   expect(app.state).toBe("running");
 });
 
-test("a standby task has the state when its instance takes over", { timeout }, async () => {
+test("a standby task has the state when its instance takes over", async () => {
   await world.createTopics({ copied: 1, copies: 1 });
   const replicas = { name: "streams.num.standby.replicas", operation: "set", value: "1" } as const;
   await world.admin.alterConfigs([{ type: "group", name: "copied", changes: [replicas] }]);
@@ -111,7 +111,7 @@ test("a standby task has the state when its instance takes over", { timeout }, a
   await instances[1 - active]!.close();
 });
 
-test("partitions that are added to a topic are read by the running tasks", { timeout }, async () => {
+test("partitions that are added to a topic are read by the running tasks", async () => {
   await world.createTopics({ wide: 2, narrow: 1, merged: 1 });
   const builder = new StreamsBuilder();
   builder.stream(["wide", "narrow"], text).to("merged", text);
@@ -224,7 +224,7 @@ test("an error that comes again with each attempt ends an application with exact
   expect(app.failure).toMatchObject({ code: "MESSAGE_TOO_LARGE" });
 });
 
-test("a join of topics with unequal partitions is refused with their names and counts", { timeout }, async () => {
+test("a join of topics with unequal partitions is refused with their names and counts", async () => {
   await world.createTopics({ "left-3": 3, "right-5": 5, joined: 1 });
   const builder = new StreamsBuilder();
   builder
@@ -237,7 +237,7 @@ test("a join of topics with unequal partitions is refused with their names and c
   expect(String(app.failure)).toContain("left-3 has 3 and right-5 has 5: put a repartition");
 });
 
-test("records that a broker refuses go to the dead letters if the handler says so", { timeout }, async () => {
+test("records that a broker refuses go to the dead letters if the handler says so", async () => {
   await world.createTopics({ growing: 1, dead: 1 });
   await world.admin.createTopic({ name: "tight", partitions: 1, configs: { "max.message.bytes": "200" } });
   const builder = new StreamsBuilder();
@@ -256,7 +256,7 @@ test("records that a broker refuses go to the dead letters if the handler says s
   expect(app.droppedRecords()).toMatchObject([{ processor: "tight", reason: "refused", count: 1 }]);
 });
 
-test("with the classic protocol, instances divide the tasks themselves and hand them over", { timeout }, async () => {
+test("with the classic protocol, instances divide the tasks themselves and hand them over", async () => {
   await world.createTopics({ "old-lines": 4, "old-counts": 1 });
   const topology = counting("old-lines", "old-counts");
   const newApp = (folder: string) =>
@@ -287,7 +287,7 @@ test("with the classic protocol, instances divide the tasks themselves and hand 
   await second.close();
 });
 
-test("with the classic protocol, partitions that are added to a topic get tasks", { timeout }, async () => {
+test("with the classic protocol, partitions that are added to a topic get tasks", async () => {
   await world.createTopics({ few: 1, many: 1 });
   const builder = new StreamsBuilder();
   builder.stream("few", text).to("many", text);
@@ -337,7 +337,7 @@ test("a table that has no changelog is restored from its own topic, as it was pr
   ]);
 });
 
-test("serdes may fetch schemas, and the records of a partition stay in their order", { timeout }, async () => {
+test("serdes may fetch schemas, and the records of a partition stay in their order", async () => {
   await world.createTopics({ drafts: 2, texts: 1 });
   const fetched = new Set<string>();
   /**
@@ -377,7 +377,7 @@ test("serdes may fetch schemas, and the records of a partition stay in their ord
   await next.close();
 });
 
-test("the program chooses the partitions of a repartition topic", { timeout }, async () => {
+test("the program chooses the partitions of a repartition topic", async () => {
   await world.createTopics({ numbers: 1, placed: 1 });
   const builder = new StreamsBuilder();
   builder

@@ -27,10 +27,10 @@ beforeAll(async () => {
     external: ["koffi", "snappy", "lz4-napi", "@node-rs/crc32", "@toondepauw/node-zstd", "kerberos"],
     banner: { js: 'import { createRequire } from "node:module"; const require = createRequire(import.meta.url);' },
   });
-}, timeout);
+});
 afterAll(() => rmSync(bundle, { force: true }));
 
-test("threads share the tasks, answer queries, and are replaced after an error", { timeout }, async () => {
+test("threads share the tasks, answer queries, and are replaced after an error", async () => {
   await world.createTopics({ work: 4, done: 1 });
   setEnvironmentData("failures", new Int32Array(new SharedArrayBuffer(4)));
   const errors: string[] = [];

@@ -38,7 +38,7 @@ beforeAll(async () => {
 }, installMsMax);
 afterAll(async () => {
   for (const part of started) await part[Symbol.asyncDispose]();
-}, 120_000);
+});
 
 /** Runs what `blum lake attach` prints for the user, and then these lines of Python. */
 async function attached(user: string, reader: "duckdb" | "pyiceberg", ...lines: readonly string[]): Promise<string> {

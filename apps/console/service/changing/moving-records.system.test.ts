@@ -35,7 +35,7 @@ const fileOf = (topic: string, text: string) =>
   ({ kind: "records.import", topic, fileName: "a.jsonl", format: "jsonl", text }) as const;
 const origin = (topic: string) => [["__connect.errors.topic", topic]] as [string, string][];
 
-describe("moving records", { timeout: 120_000 }, () => {
+describe("moving records", () => {
   test("a copy, and a download that is imported, have every byte, null, header, time and partition", async () => {
     await create(2, "odd", "odd-copy", "odd-import");
     const headers = [

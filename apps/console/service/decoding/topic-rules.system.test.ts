@@ -43,12 +43,12 @@ const values = [
 ];
 const found = (topic: string, filter: Filter = {}) => page.allRecords({ topics: [topic], from: "oldest", filter });
 
-describe("rules for topics", { timeout: 120_000 }, () => {
+describe("rules for topics", () => {
   beforeAll(async () => {
     await admin.createTopics(["people", "people-proto", "open-proto"].map((name) => ({ name, partitions: 1 })));
     for (const value of values) await producer.send({ topic: "people", key: "k", value, headers: { email: "secret" } });
     for (const topic of ["people-proto", "open-proto"]) await producer.send({ topic, value: order });
-  }, 120_000);
+  });
 
   test("a .proto file decodes records for the list and for searches", async () => {
     const [row] = await found("open-proto", { expression: "value.count == 150" });

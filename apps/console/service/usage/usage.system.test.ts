@@ -32,7 +32,7 @@ async function sheetOf(name: string, client = page): Promise<string> {
 
 const asText = { "key.converter": "StringConverter", "value.converter": "StringConverter" };
 
-test("connectors, jobs and queries are named by the topics that they really use", slow, async () => {
+test("connectors, jobs and queries are named by the topics that they really use", async () => {
   const file = join(lab.folder, "lines.txt");
   writeFileSync(file, "one\n");
   const route = { transforms: "r", "transforms.r.type": "RegexRouter", "transforms.r.regex": "(.*)" };
@@ -70,7 +70,7 @@ test("connectors, jobs and queries are named by the topics that they really use"
     .toEqual(["routed-lines"]);
 });
 
-test("a service that does not respond is named, and a topic is then not called unused", slow, async () => {
+test("a service that does not respond is named, and a topic is then not called unused", async () => {
   const userCount = async () => (await page.get("api/topic", { name: "spare" })).row.userCount;
   await expect.poll(userCount, patiently).toBe(0);
   await lab.stopService("sql");
@@ -79,7 +79,7 @@ test("a service that does not respond is named, and a topic is then not called u
   expect((await page.get("api/pipeline")).gaps).toContainEqual(expect.objectContaining({ code: "SERVICE_AWAY" }));
 });
 
-test("the services' own topics are known under other names too", slow, async () => {
+test("the services' own topics are known under other names too", async () => {
   const place = { bootstrapServers: lab.bootstrapServers, port: 0 };
   await using registry = await startRegistry({ ...place, properties: { "kafkastore.topic": "shapes" } });
   await fetch(`${registry.url}/subjects/s/versions`, { method: "POST", body: JSON.stringify({ schema: '"int"' }) });
@@ -96,7 +96,7 @@ test("the services' own topics are known under other names too", slow, async () 
     await expect.poll(() => sheetOf(name, client), patiently).toContain(`Kafka Connect stores its state in ${name}`);
 });
 
-test("a user sees neither the topics nor the groups of others", slow, async () => {
+test("a user sees neither the topics nor the groups of others", async () => {
   const cluster = await startSecuredCluster(["ann"]);
   onTestFinished(() => cluster.close());
   await cluster.admin.createTopics(["orders", "payroll"].map((name) => ({ name, partitions: 1 })));

@@ -17,7 +17,7 @@ async function links(): Promise<string[]> {
     .sort();
 }
 
-test("workers are steps with inputs, outputs and dead letters", { timeout: 180_000 }, async () => {
+test("workers are steps with inputs, outputs and dead letters", async () => {
   await admin.createTopics(["orders", "payments", "receipts"].map((name) => ({ name })));
   await admin.alterGroupOffsets("audit", [{ topic: "orders", partition: 0, offset: 0 }]);
   await producer.send(["bad", "good"].map((value) => ({ topic: "orders", value })));

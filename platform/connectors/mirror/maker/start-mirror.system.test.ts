@@ -67,4 +67,4 @@ test("a mirror copies, tells where groups go on, and starts again where it ended
     }, soon);
   }
   expect(failures).toEqual([]);
-}, 150_000);
+});

@@ -108,7 +108,6 @@ test.each(Array.from({ length: 3 }, (_, seed) => seed))(
     const found = offsetsIn(bucket).filter((offset) => offset < committed);
     expect(found).toEqual(Array.from({ length: committed }, (_, offset) => offset));
   },
-  60_000,
 );
 
 test("a topic that was deleted and made again is written from its first record on", async () => {

@@ -239,7 +239,7 @@ describe("bounds", () => {
     for (const codec of Object.values(codecs)) expect(() => codec.encode(value)).toThrow(/nested more than 100 levels/);
   });
 
-  test("a value that grows with each level is refused before it takes the memory", { timeout: 120_000 }, () => {
+  test("a value that grows with each level is refused before it takes the memory", () => {
     let value: object = { oneString: "x".repeat(1000) };
     for (let i = 0; i < 60; i++) value = { alls: [value, value] };
     expect(() => codecs.generated.encode(value)).toThrow(new RegExp(`more than ${protobufLimits.valueBytesMax} bytes`));

@@ -13,7 +13,7 @@ const formats = [
   ["in_protobuf", protobuf, 'syntax = "proto3"; message Note { string text = 1; }'],
 ] as const;
 
-test("ids in headers and before the payload are read, in each format", { timeout: 60_000 }, async () => {
+test("ids in headers and before the payload are read, in each format", async () => {
   const broker = await startSubject({ "group.initial.rebalance.delay.ms": 0 });
   onTestFinished(() => broker.close());
   await using service = await startRegistry({ bootstrapServers: broker.bootstrap, port: 0 });

@@ -58,30 +58,22 @@ test.each([false, true])(
 
 test("so are the four brokers of a killed host, and no partition is left without a leader", async () => {
   expect(await fencedAfterMs(true, kill, { coreCount: 4 })).toBeLessThan(500);
-}, 60_000);
+});
 
 test.each<[string, Fault]>([
   ["frozen", (node, { world }) => void Object.assign(node.process!, { pausedUntilMs: world.nowMs + 9_000 })],
   ["cut off", ({ name }, { links, nodes }) => nodes.map((other) => links.cutLink(name, other.name))],
-])(
-  "a broker that is %s keeps its session",
-  async (_, fault) => {
-    const afterMs = await fencedAfterMs(false, fault, { lengthMs: 5_000 });
-    expect([afterMs > 2_500, afterMs < 4_000]).toEqual([true, true]);
-  },
-  60_000,
-);
+])("a broker that is %s keeps its session", async (_, fault) => {
+  const afterMs = await fencedAfterMs(false, fault, { lengthMs: 5_000 });
+  expect([afterMs > 2_500, afterMs < 4_000]).toEqual([true, true]);
+});
 
-test.each([false, true])(
-  "a false alarm loses nothing; it is about the active controller: %s",
-  async (isController) => {
-    const shutOut: Fault = ({ name }, { links, nodes }) => nodes.map((other) => links.reject(name, other.name));
-    expect(await fencedAfterMs(isController, shutOut)).toBeLessThan(500);
-  },
-  60_000,
-);
+test.each([false, true])("a false alarm loses nothing; it is about the active controller: %s", async (isController) => {
+  const shutOut: Fault = ({ name }, { links, nodes }) => nodes.map((other) => links.reject(name, other.name));
+  expect(await fencedAfterMs(isController, shutOut)).toBeLessThan(500);
+});
 
 test("a coordinator that was replaced after a false alarm returns no stale offsets", async () => {
   const { failure, trace } = await runClusterSeed(1, false, coordinatorShutOut);
   expect(failure, trace).toBeNull();
-}, 60_000);
+});

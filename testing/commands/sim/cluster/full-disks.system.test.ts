@@ -85,7 +85,7 @@ test("three full disks take commits, let all nodes start again, and are freed by
     expect(nodes.every(({ process }, index) => process === processes[index])).toBe(true);
   });
   expect(failure).toBeNull();
-}, 120_000);
+});
 
 test("a follower with a small disk stops above its last bytes, and is in sync again after DeleteRecords", async () => {
   const failure = await play(async ({ admin, nodes, producer, sleep }) => {

@@ -15,7 +15,7 @@ async function holds(scenario: ClusterScenario, seed = 1): Promise<void> {
 // what the crash had left on its disk.
 test("a leader that loses power, and is back before anybody has noticed, takes no records from its followers", async () => {
   await holds(quickReturns);
-}, 60_000);
+});
 
 test("the same history shows a broker that appends again what a producer sends again", async () => {
   const takeOut = clusterBugs.find(({ name }) => name === "repeats-appended")!.plant();
@@ -24,7 +24,7 @@ test("the same history shows a broker that appends again what a producer sends a
   } finally {
     takeOut();
   }
-}, 60_000);
+});
 
 // Guards against this bug: an automatic commit that found no coordinator was retried at the same time as later commits. If the older one arrived last, it
 // replaced the newer offset.
@@ -67,7 +67,7 @@ test("a member of a share group learns its partitions though its coordinator sto
 // transactions went back to these offsets, and copied some records twice.
 test("a coordinator that was replaced, and has not heard so, gives no transaction old offsets to go on from", async () => {
   await holds(coordinatorCutOff, 4);
-}, 60_000);
+});
 
 // The bug that this test looks for: the coordinator fenced a client, although the client used the right epoch, the one from the last EndTxn response. The
 // client had aborted a transaction while the markers of its previous transaction were still on their way to the other nodes.
