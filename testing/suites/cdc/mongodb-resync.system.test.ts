@@ -82,6 +82,8 @@ test("a reading goes on beside changes and survives a kill", async () => {
   await using shop = await open("[tu]", { "max.batch.size": "20", "max.queue.size": "40" });
   const { copy, t, u } = shop;
   await t.insertMany(Array.from({ length: 2000 }, (_, id) => ({ _id: 10 + id, n: 0 })));
+  // Each comparison of all documents takes the connector's thread for longer than a batch does, so counting comes first.
+  await eventually(() => expect(copy.of("t").length).toBeGreaterThanOrEqual(2002));
   await shop.equal();
   const ended = await copy.request("t");
   let id = 10;
