@@ -29,9 +29,13 @@ export function testFiles(paths: readonly string[]): string[] {
   return [...new Set(paths.flatMap(filesAt))].filter(isWanted);
 }
 
+/** Whether a test replaces a module or one of its exports, which needs Vite's loader. */
+export function replacesModules(test: string): boolean {
+  return /\bvi\.(mock|doMock|resetModules)\(|^import \* as (\w+) .*\.spyOn\(\2,/ms.test(readFileSync(test, "utf8"));
+}
+
 /** All quick tests that can share a process, and what imports what. */
 export function testIndex(isChanged: TestIndex["isChanged"]): TestIndex {
-  const replacesModules = (file: string) => /\bvi\.(mock|doMock|resetModules)\(/.test(readFileSync(file, "utf8"));
   const tests = testFiles(["."]).filter((file) => !replacesModules(file));
   return { tests, importers: importersByFile(process.cwd(), filesBelow(".")), isChanged };
 }

@@ -5,14 +5,17 @@ import { setFlagsFromString } from "node:v8";
 import { optimizerFlags } from "../../support/brief-runs.ts";
 import { readCommandLine, refuseCommandLine } from "../../support/command-line.ts";
 import { changedLines, everyLine, type LineFilter } from "./changed-lines.ts";
+import { drawMutants } from "./draw.ts";
 import { equivalentKeys, folderOf, shippedFolders, sourceFiles, testFiles, testIndex } from "./files.ts";
 import { instrument, type Mutant } from "./instrument.ts";
 import { nearestTests } from "./nearest-tests.ts";
 import { reportOf } from "./report.ts";
-import { type Outcomes, type Subject, tryMutants } from "./schedule.ts";
+import { type Subject, tryMutants } from "./schedule.ts";
 import { TestProcesses } from "./test-processes.ts";
-import { Trials } from "./trial.ts";
+import { Trials, type Verdict } from "./trial.ts";
 import { typedSources } from "./typed-sources.ts";
+
+const countDefault = 100;
 
 const usage = `npm run check -- mutants PATH…
     mutates these files and folders, and runs the quick tests beside them
@@ -20,28 +23,26 @@ npm run check -- mutants --changed [COMMIT] [PATH…]
     mutates the lines of .ts files that differ from the commit (default: HEAD), also uncommitted ones and new files,
     and runs the nearest quick tests that load each file. Default paths: ${shippedFolders.join(", ")}
 
-  --minutes N    ends after this time, which the files share equally, and lists what is left. Default with --changed: 10
+  --count N      tries a sample of N mutants, or "all". Default: ${countDefault}. It replaces --minutes, which has no effect
+  --seed N       draws another sample. Default: 1
   --tests PATH   runs these tests instead: a folder's quick tests, or one file of any tier. May be repeated
   --survivors    tries only the mutants that no test has noticed in an earlier run. Use it while you add tests, and to
-                 continue a run whose time has ended
+                 continue an interrupted run
   --keys         prints survivors in the form that the lists in testing/commands/mutants/equivalent take
-  --json         prints every mutant with its verdict
+  --json         prints every mutant of the sample with its verdict
 
 A mutant removes a statement, replaces a condition or a part of it by a constant, changes an operator, or uses a wrong
-variable, constant or argument. The exit code is 0 if tests notice at least 90 % of the mutants that were tried and are
-not listed as equivalent.
+variable, constant or argument. Survivors do not change the exit code. It is 1 if a test fails without a mutant.
 `;
 
-const noticedPercentMin = 90;
-const changedMinutes = 10;
-/** The trials end so much earlier, which leaves time to end the test process and to report. */
-const closingMs = 2_000;
 const noticedFile = "node_modules/.cache/noticed-mutants.json";
 
 const { positionals, values } = readCommandLine(usage, {
   allowPositionals: true,
   options: {
     changed: { type: "boolean", default: false },
+    count: { type: "string", default: String(countDefault) },
+    seed: { type: "string", default: "1" },
     minutes: { type: "string" },
     tests: { type: "string", multiple: true },
     survivors: { type: "boolean", default: false },
@@ -70,37 +71,31 @@ function changesSince(commit: string): Map<string, LineFilter> {
 }
 
 /** Returns the function that chooses the tests of a source file. */
-function testChoice(): (source: string) => Subject["stages"] {
+function testChoice(): (source: string) => Subject["tests"] {
   if (changes !== null && values.tests === undefined) {
     const index = testIndex((file) => changes.has(file));
-    return (source) => nearestTests(source, index).map((test) => [resolve(test)]);
+    return (source) => nearestTests(source, index).map((test) => resolve(test));
   }
   const tests = testFiles(values.tests ?? paths.map(folderOf)).map((file) => resolve(file));
   if (tests.length === 0)
     refuse(`There is no quick test in ${(values.tests ?? paths).join(", ")}. Name some with --tests.`);
   return (source) => {
     const own = tests.filter((test) => test.startsWith(resolve(source).replace(/ts$/, "")));
-    return [own, tests.filter((test) => !own.includes(test))].filter((stage) => stage.length > 0);
+    return [...new Set([...own, ...tests])];
   };
 }
 
 function instrumentAll() {
-  const stagesOf = testChoice();
-  const mutants: Mutant[] = [];
-  const subjects: Subject[] = [];
-  const instrumented = new Map<string, string>();
-  for (const typed of typedSources(new Map(sources.map((file) => [file, readFileSync(file, "utf8")])))) {
-    if (leftMs() <= 0) break;
-    const result = instrument(typed, mutants.length, changes?.get(typed.file) ?? everyLine);
-    mutants.push(...result.mutants);
-    subjects.push({ mutants: result.mutants, stages: stagesOf(typed.file) });
-    instrumented.set(resolve(typed.file), result.text);
-  }
-  return { instrumented, mutants, subjects };
+  let firstId = 0;
+  return typedSources(new Map(sources.map((file) => [file, readFileSync(file, "utf8")]))).map((typed) => {
+    const result = instrument(typed, firstId, changes?.get(typed.file) ?? everyLine);
+    firstId += result.mutants.length;
+    return { ...result, file: typed.file };
+  });
 }
 
 function saveNoticed(): void {
-  for (const [{ key }, { verdict }] of outcomes)
+  for (const [{ key }, verdict] of verdicts)
     if (verdict === "noticed") noticed.add(key);
     else noticed.delete(key);
   mkdirSync(dirname(noticedFile), { recursive: true });
@@ -108,9 +103,10 @@ function saveNoticed(): void {
 }
 
 for (const flag of optimizerFlags) setFlagsFromString(flag);
-const minutes = Number(values.minutes ?? (values.changed ? changedMinutes : Number.POSITIVE_INFINITY));
-if (!(minutes > 0)) refuse(`--minutes ${values.minutes}: give a number above 0.`);
-const leftMs = (): number => minutes * 60_000 - closingMs - performance.now();
+if (!/^(all|[1-9]\d*)$/.test(values.count)) refuse(`--count ${values.count}: give an integer above 0, or "all".`);
+if (!/^\d+$/.test(values.seed)) refuse(`--seed ${values.seed}: give an integer of 0 or more.`);
+if (values.minutes !== undefined) console.error("--minutes has no effect. --count sets how many mutants are tried.");
+const seed = Number(values.seed);
 
 const hasCommit = values.changed && positionals.length > 0 && !existsSync(positionals[0]!);
 const changes = values.changed ? changesSince(hasCommit ? positionals.shift()! : "HEAD") : null;
@@ -122,23 +118,32 @@ const missing = [...paths, ...(values.tests ?? [])].find((path) => !existsSync(p
 if (missing !== undefined) refuse(`${missing} does not exist. Name a file or a folder from the project's root.`);
 const sources = sourceFiles(paths).filter((file) => changes?.has(file) ?? true);
 
-const { instrumented, mutants, subjects } = instrumentAll();
-const unreadFiles = sources.slice(subjects.length);
-if (mutants.length + unreadFiles.length === 0 && !values.changed)
-  refuse(`There is nothing to mutate in ${paths.join(", ")}.`);
+const testsOf = testChoice();
+const files = instrumentAll();
+const mutants = files.flatMap((each) => each.mutants);
+if (mutants.length === 0 && !values.changed) refuse(`There is nothing to mutate in ${paths.join(", ")}.`);
 
 const noticed = new Set<string>(existsSync(noticedFile) ? JSON.parse(readFileSync(noticedFile, "utf8")) : []);
-const known = values.survivors ? mutants.filter(({ key }) => noticed.has(key)) : [];
-const outcomes: Outcomes = new Map(known.map((mutant) => [mutant, { verdict: "noticed", isFinal: true }]));
-const processes = await TestProcesses.open(process.cwd(), instrumented);
-const trials = new Trials(processes, leftMs);
+const sample = drawMutants(mutants, values.count === "all" ? mutants.length : Number(values.count), seed);
+const known = values.survivors ? sample.filter(({ key }) => noticed.has(key)) : [];
+const verdicts = new Map<Mutant, Verdict>(known.map((mutant) => [mutant, "noticed"]));
+const subjects = files.flatMap((each) => {
+  const drawn = sample.filter((mutant) => mutant.file === each.file && !verdicts.has(mutant));
+  return drawn.length === 0 ? [] : [{ ...each, drawn, tests: testsOf(each.file) }];
+});
+const processes = await TestProcesses.open(
+  process.cwd(),
+  [...new Set(subjects.flatMap(({ tests }) => tests))],
+  new Map(subjects.map(({ file, text }) => [resolve(file), text])),
+);
+const trials = new Trials(processes);
 // An interrupted run can be continued with --survivors.
 const progress = setInterval(() => {
-  showProgress(`${outcomes.size} of ${mutants.length} mutants`);
+  showProgress(`${verdicts.size} of ${sample.length} mutants, ${trials.testCount} tests`);
   saveNoticed();
 }, 2_000);
 try {
-  await tryMutants(subjects, trials, outcomes, () => performance.now());
+  for await (const [mutant, verdict] of tryMutants(subjects, trials)) verdicts.set(mutant, verdict);
 } finally {
   clearInterval(progress);
   showProgress("");
@@ -148,19 +153,14 @@ try {
 
 const run = {
   mutants,
-  outcomes,
+  verdicts,
+  seed,
   listed: equivalentKeys(),
-  wholeFiles: values.changed ? [] : sources.slice(0, subjects.length),
-  unreadFiles,
+  wholeFiles: values.changed ? [] : sources,
   testCount: trials.testCount,
   seconds: Math.round(process.uptime()),
 };
-const { percent, text } = reportOf(run, (["json", "keys"] as const).find((form) => values[form]) ?? "lines");
 for (const failure of trials.failures) console.error(failure);
-console.log(text);
-// Remembered verdicts alone would make a run that had no time for any survivor look perfect.
-const hasTriedNone = outcomes.size === known.length && known.length < mutants.length;
-if (hasTriedNone) console.error("There was no time to try a mutant. Give more --minutes.");
+console.log(reportOf(run, (["json", "keys"] as const).find((form) => values[form]) ?? "lines"));
 // Vitest sets the exit code, because its workers were killed.
-process.exitCode =
-  percent !== null && percent >= noticedPercentMin && trials.failures.length === 0 && !hasTriedNone ? 0 : 1;
+process.exitCode = trials.failures.length === 0 ? 0 : 1;

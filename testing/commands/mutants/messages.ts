@@ -1,6 +1,11 @@
 // What the command and its test processes send to each other, as lines of JSON on a loopback connection.
 
 export const portVariable = "BLUMFELD_MUTANTS_PORT";
+/** Names the module that exports the `BundleLoader`. */
+export const loaderVariable = "BLUMFELD_MUTANTS_LOADER";
+
+/** Evaluates a test file anew, but not the modules that it imports. Returns null if the file has no bundle. */
+export type BundleLoader = (file: string) => Promise<unknown> | null;
 
 /** Asks a test process to run some tests of one file. It stops at the first failure. */
 export interface RunRequest {

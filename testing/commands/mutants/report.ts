@@ -1,34 +1,23 @@
-// Says what a mutation run has found, and what it had no time for.
+// Says what a mutation run has found.
 import type { Mutant } from "./instrument.ts";
-import type { Outcomes } from "./schedule.ts";
+import type { Verdict } from "./trial.ts";
 
 export interface Run {
   readonly mutants: readonly Mutant[];
-  readonly outcomes: Outcomes;
+  /** Has the mutants that were drawn. */
+  readonly verdicts: ReadonlyMap<Mutant, Verdict>;
+  readonly seed: number;
   /** The keys of the mutants that are listed as equivalent. */
   readonly listed: ReadonlySet<string>;
   /** The files of which every line was mutated. */
   readonly wholeFiles: readonly string[];
-  /** The files whose mutants there was no time to find. */
-  readonly unreadFiles: readonly string[];
   readonly testCount: number;
   readonly seconds: number;
 }
 
-function linesAboutTime({ mutants, outcomes, unreadFiles }: Run): string[] {
-  const untried = mutants.filter((mutant) => !outcomes.has(mutant));
-  const countIn = (file: string, some: readonly Mutant[]): number => some.filter((each) => each.file === file).length;
-  return [
-    ...[...new Set(untried.map(({ file }) => file))].map(
-      (file) => `no time for ${countIn(file, untried)} of the ${countIn(file, mutants)} mutants of ${file}`,
-    ),
-    ...unreadFiles.map((file) => `no time to read ${file}`),
-  ];
-}
-
-function linesAboutLists({ listed, mutants, outcomes, wholeFiles }: Run): string[] {
+function linesAboutLists({ listed, mutants, verdicts, wholeFiles }: Run): string[] {
   const keys = new Set(mutants.map(({ key }) => key));
-  const noticed = mutants.filter((mutant) => listed.has(mutant.key) && outcomes.get(mutant)?.verdict === "noticed");
+  const noticed = mutants.filter((mutant) => listed.has(mutant.key) && verdicts.get(mutant) === "noticed");
   const gone = [...listed].filter((key) => wholeFiles.includes(key.split(" ")[0]!) && !keys.has(key));
   return [
     ...noticed.map(({ key }) => `listed, but a test notices it: ${key}`),
@@ -36,33 +25,20 @@ function linesAboutLists({ listed, mutants, outcomes, wholeFiles }: Run): string
   ];
 }
 
-/**
- * The score is null if the time ended before any mutant counted. A mutant that has met only some of its tests counts
- * as not noticed, because to leave it out would raise the score.
- */
-export function reportOf(run: Run, form: "lines" | "keys" | "json"): { text: string; percent: number | null } {
-  const all = run.mutants.map((mutant) => ({
-    ...mutant,
-    ...(run.outcomes.get(mutant) ?? { verdict: "not tried", isFinal: false }),
-    isListed: run.listed.has(mutant.key),
-  }));
-  const tried = all.filter(({ verdict }) => verdict !== "not tried");
-  const noticedCount = tried.filter(({ verdict }) => verdict === "noticed").length;
-  const survivors = tried.filter(({ isListed, verdict }) => verdict !== "noticed" && !isListed);
-  const scoredCount = noticedCount + survivors.length;
-  const aboutTime = linesAboutTime(run);
-  const percentOfNone = aboutTime.length === 0 ? 100 : null;
-  const percent = scoredCount === 0 ? percentOfNone : (100 * noticedCount) / scoredCount;
-  if (form === "json")
-    return { text: JSON.stringify({ percent, mutants: all, unreadFiles: run.unreadFiles }), percent };
-  const aboutSurvivors = survivors.map(({ change, file, isFinal, key, line, verdict }) => {
-    const notes = [...(verdict === "survived" ? [] : [verdict]), ...(isFinal ? [] : ["no time for further tests"])];
-    return form === "keys" ? key : `${file}:${line}  ${change}${notes.length === 0 ? "" : `  (${notes.join("; ")})`}`;
-  });
-  const untried = tried.length === all.length ? "" : `, ${all.length - tried.length} not tried`;
-  const score = percent === null ? "none" : `${percent.toFixed(1)} %${untried === "" ? "" : " of those tried"}`;
+export function reportOf(run: Run, form: "lines" | "keys" | "json"): string {
+  const { listed, mutants, seconds, seed, testCount, verdicts } = run;
+  const drawn = mutants
+    .filter((mutant) => verdicts.has(mutant))
+    .map((mutant) => ({ ...mutant, verdict: verdicts.get(mutant), isListed: listed.has(mutant.key) }));
+  if (form === "json") return JSON.stringify({ seed, mutantCount: mutants.length, mutants: drawn });
+  const unnoticed = drawn.filter(({ verdict }) => verdict !== "noticed");
+  const survivors = unnoticed.filter(({ isListed }) => !isListed);
+  const aboutSurvivors = survivors.map(({ change, file, key, line, verdict }) =>
+    form === "keys" ? key : `${file}:${line}  ${change}${verdict === "survived" ? "" : `  (${verdict})`}`,
+  );
   const summary =
-    `${all.length} mutants, ${run.testCount} tests, ${run.seconds} s: ${noticedCount} noticed, ` +
-    `${survivors.length} not noticed, ${tried.length - scoredCount} equivalent${untried}. Score: ${score}`;
-  return { text: [...aboutSurvivors, ...linesAboutLists(run), ...aboutTime, summary].join("\n"), percent };
+    `${drawn.length} of ${mutants.length} mutants (seed ${seed}), ${testCount} tests, ${seconds} s: ` +
+    `${drawn.length - unnoticed.length} noticed, ${survivors.length} not noticed, ` +
+    `${unnoticed.length - survivors.length} equivalent`;
+  return [...aboutSurvivors, ...linesAboutLists(run), summary].join("\n");
 }

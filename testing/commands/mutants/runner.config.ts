@@ -1,12 +1,20 @@
 // The runner that Vitest's worker uses in a mutation run. It keeps the product's modules loaded, and runs tests on
 // request, each time with another mutant turned on. Vitest wants a runner as the default export.
+import { createRequire } from "node:module";
 import { connect } from "node:net";
 import { performance } from "node:perf_hooks";
 import { createInterface } from "node:readline";
 import { getHeapStatistics } from "node:v8";
 import { collectTests, getFn, startTests, type Task, type Test, type VitestRunner } from "@vitest/runner";
 import { TestRunner, vi } from "vitest";
-import { portVariable, type RunRequest, type RunResponse, type TestCoverage } from "./messages.ts";
+import {
+  type BundleLoader,
+  loaderVariable,
+  portVariable,
+  type RunRequest,
+  type RunResponse,
+  type TestCoverage,
+} from "./messages.ts";
 import { Switches } from "./switches.ts";
 
 // Tests may replace the timers and the clock.
@@ -14,6 +22,7 @@ const { clearInterval, setInterval } = globalThis;
 const now = performance.now.bind(performance);
 const progressCheckMs = 50;
 
+const loadBundle: BundleLoader = createRequire(import.meta.url)(process.env[loaderVariable]!);
 const switches = new Switches();
 Object.assign(globalThis, { __mutants: switches });
 
@@ -103,7 +112,7 @@ export default class MutantRunner extends TestRunner {
       config: this.config,
       trace: this.trace,
       // Vitest evaluates a set-up file anew at each import, but not the modules that the file imports.
-      importFile: (path) => this.importFile(path, "setup"),
+      importFile: (path) => loadBundle(path) ?? this.importFile(path, "setup"),
       extendTaskContext: (context) => this.extendTaskContext(context),
       onCollectStart: (file) => this.onCollectStart(file),
       onBeforeRunSuite: (suite) => this.onBeforeRunSuite(suite),

@@ -1,5 +1,5 @@
-// Starts Vitest's workers on the instrumented sources, and sends them requests. Vite's server stays in this process, so
-// a worker that replaces a crashed one gets the modules without compiling them again.
+// Starts Vitest's workers on the instrumented sources, and sends them requests. Only the tests that replace a module
+// are loaded by Vite, and all others from a bundle.
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
@@ -11,7 +11,9 @@ import { createVitest, type Vitest } from "vitest/node";
 import { briefRunFlags } from "../../support/brief-runs.ts";
 import { plainExports } from "../../support/plain-exports.ts";
 import { plainImports } from "../../support/plain-imports.ts";
-import { portVariable, type RunRequest, type RunResponse } from "./messages.ts";
+import { replacesModules } from "./files.ts";
+import { loaderVariable, portVariable, type RunRequest, type RunResponse } from "./messages.ts";
+import { bundleTests } from "./test-bundles.ts";
 
 const heapMegabytesMax = 2500;
 const hookTimeoutMs = 15_000;
@@ -78,7 +80,9 @@ export class TestProcesses {
   }
 
   /** `instrumented` has the text of each mutated file, by its absolute path. */
-  static async open(root: string, instrumented: ReadonlyMap<string, string>) {
+  static async open(root: string, tests: readonly string[], instrumented: ReadonlyMap<string, string>) {
+    const bundled = tests.filter((test) => !replacesModules(test));
+    const loader = await bundleTests(root, bundled, instrumented);
     const folder = mkdtempSync(join(tmpdir(), "mutants-"));
     const server = createServer({ noDelay: true }).listen(0, "127.0.0.1");
     await once(server, "listening");
@@ -90,7 +94,7 @@ export class TestProcesses {
       reporters: [{}],
       setupFiles: ["testing/support/test-setup.ts"],
       runner: join(import.meta.dirname, "runner.config.ts"),
-      env: { [portVariable]: String((server.address() as AddressInfo).port), TMPDIR: folder },
+      env: { [portVariable]: String((server.address() as AddressInfo).port), [loaderVariable]: loader, TMPDIR: folder },
       execArgv: [...briefRunFlags, "--disable-warning=KafkaClientWarning", `--max-old-space-size=${heapMegabytesMax}`],
       // The runner finds tests that hang by itself.
       testTimeout: 0,

@@ -12,17 +12,12 @@ interface KnownTest extends TestCoverage {
 const baselineMsMax = 15 * 60_000;
 /** A request gets this much more than ten times its tests' usual time, because modules may have to be loaded. */
 const graceMs = 45_000;
-/** A timer may fire a little before the clock shows its time. */
-const timerSlackMs = 100;
 /** Each evaluation of a test file leaves memory behind. Near its heap's limit a process would seem to hang on any mutant. */
 const heapShareMax = 0.6;
-
-export class OutOfTime extends Error {}
 
 export class Trials {
   /** Names each test file that fails without a mutant, and therefore says nothing about any. */
   readonly failures: string[] = [];
-  readonly #leftMs: () => number;
   readonly #learnedFiles = new Set<string>();
   readonly #processes: TestProcesses;
   readonly #testsByMutant = new Map<number, KnownTest[]>();
@@ -33,9 +28,7 @@ export class Trials {
   /** Whether the process of the last request still runs. */
   #isAlive = true;
 
-  /** Once `leftMs` returns 0 or less, the running test is ended, and whatever needs a test throws OutOfTime. */
-  constructor(processes: TestProcesses, leftMs: () => number) {
-    this.#leftMs = leftMs;
+  constructor(processes: TestProcesses) {
     this.#processes = processes;
   }
 
@@ -67,18 +60,23 @@ export class Trials {
     }
   }
 
-  /** The verdict of the tests in these files, which must have been learned. */
-  async verdictOn(mutant: Mutant, files: readonly string[]): Promise<Verdict> {
-    const reaching = (this.#testsByMutant.get(mutant.id) ?? []).filter(({ file }) => files.includes(file));
-    for (const tests of this.#rounds(mutant, reaching)) if (await this.#notices(mutant, tests)) return "noticed";
-    return reaching.length === 0 ? "not reached" : "survived";
+  /** The learned test files that run the mutant's code. */
+  filesReaching({ id }: Mutant): string[] {
+    return [...new Set(this.#testsByMutant.get(id)?.map(({ file }) => file))];
+  }
+
+  /** Whether a test in these files, which must have been learned, fails with the mutant. */
+  async notices(mutant: Mutant, files: readonly string[]): Promise<boolean> {
+    const reaching = testsIn(files, this.#testsByMutant.get(mutant.id) ?? []);
+    for (const tests of this.#rounds(mutant, reaching)) if (await this.#notices(mutant, tests)) return true;
+    return false;
   }
 
   isReachedByLoading({ id }: Mutant): boolean {
     return this.#reachedByLoading.has(id);
   }
 
-  /** Groups the tests into requests: the test that noticed the last mutant, then each file's, the quickest file first. */
+  /** Groups the tests into requests: the test that noticed the last mutant, then those of each file. */
   #rounds({ file }: Mutant, tests: readonly KnownTest[]): KnownTest[][] {
     const promising = tests.filter((test) => test === this.#lastNoticing.get(file));
     const files = byFile(tests.filter((test) => !promising.includes(test)));
@@ -114,7 +112,7 @@ export class Trials {
   async noticesAfterLoading({ id }: Mutant, files: readonly string[]): Promise<boolean> {
     this.#processes.replace();
     let isNoticed = false;
-    for (const tests of byFile(this.#allTests.filter(({ file }) => files.includes(file)))) {
+    for (const tests of byFile(testsIn(files, this.#allTests))) {
       isNoticed = (await this.#run(id, tests, true)).failure !== null;
       if (isNoticed) break;
     }
@@ -130,11 +128,8 @@ export class Trials {
   }
 
   async #send(request: RunRequest, msMax: number): Promise<RunResponse> {
-    if (this.#leftMs() <= 0) throw new OutOfTime();
     const testProcess = await this.#processes.current();
-    const response = await testProcess.run(request, Math.min(msMax, Math.max(0, this.#leftMs()) + timerSlackMs));
-    // A process that was ended for the run's time has not noticed anything.
-    if (this.#leftMs() <= 0) throw new OutOfTime();
+    const response = await testProcess.run(request, msMax);
     this.#isAlive = testProcess.isAlive;
     if (response.heapShare > heapShareMax) this.#processes.replace();
     return response;
@@ -145,9 +140,12 @@ function durationOf(tests: readonly KnownTest[]): number {
   return tests.reduce((sum, { durationMs }) => sum + durationMs, 0);
 }
 
+/** The tests that belong to these files, in the order of the files. */
+function testsIn(files: readonly string[], tests: readonly KnownTest[]): KnownTest[] {
+  return files.flatMap((file) => tests.filter((test) => test.file === file));
+}
+
 function byFile(tests: readonly KnownTest[]): KnownTest[][] {
   const files = [...new Set(tests.map(({ file }) => file))];
-  return files
-    .map((file) => tests.filter((test) => test.file === file))
-    .sort((one, other) => durationOf(one) - durationOf(other));
+  return files.map((file) => tests.filter((test) => test.file === file));
 }

@@ -14,17 +14,23 @@ test("mutation testing lists what tests miss, and counts wrong results, endless 
     "testing/commands/mutants/sample/sample.ts:14  `10` as `11` in `count >= 10`",
     "testing/commands/mutants/sample/sample.ts:18  `count + 1` with -  (not reached)",
     "testing/commands/mutants/sample/sample.ts:18  `1` as `2` in `count + 1`  (not reached)",
-    expect.stringMatching(/^18 mutants, 4 tests, \d+ s: 14 noticed, 4 not noticed, 0 equivalent. Score: 77.8 %$/),
+    expect.stringMatching(/^18 of 18 mutants \(seed 1\), 4 tests, \d+ s: 14 noticed, 4 not noticed, 0 equivalent$/),
   ]);
-  expect(code).toBe(1);
+  expect(code).toBe(0);
 });
 
-test("a run whose time ends before its first trial fails, and names what it has left out", async () => {
+test("a run finishes its sample whatever --minutes says, and names the option that replaces it", async () => {
   const sample = "testing/commands/mutants/sample/sample.ts";
   const args = ["--import", "tsx", "testing/commands/main.ts", "mutants", sample, "--minutes", "0.001"];
+  args.push("--count", "3", "--seed", "2");
   const { code, output } = await run(process.execPath, args, { cwd: projectDir });
-  expect(output.trim().split("\n")).toEqual([`no time to read ${sample}`, expect.stringContaining("Score: none")]);
-  expect(code).toBe(1);
+  expect(output.trim().split("\n")).toEqual(
+    expect.arrayContaining([
+      expect.stringMatching(/^--minutes has no effect\. --count/),
+      expect.stringMatching(/^3 of 18 mutants \(seed 2\), 4 tests/),
+    ]),
+  );
+  expect(code).toBe(0);
 });
 
 test("changed lines are the staged, the unstaged and those of new files, but not those that have moved", async () => {
