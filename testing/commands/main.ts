@@ -1,5 +1,7 @@
 // npm run check -- NAME [OPTIONS]: starts the program in a folder of testing/commands. Without a name it lists them.
-import { fileURLToPath } from "node:url";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import { bundled } from "../support/bundle-cache.ts";
 import { hastenHousekeeping } from "../support/eager-housekeeping.ts";
 import { seededChecks } from "./seeded/checks.ts";
 import { killTests } from "./seeded/kill-tests.ts";
@@ -9,9 +11,12 @@ const [name = "--help"] = process.argv.splice(2, 1);
 if (Object.hasOwn(checkSummaries, name)) {
   const eagerCommands = [...seededChecks.map(({ words }) => words), ...killTests.map(({ short }) => short)];
   if (eagerCommands.some((command) => command.split(" ")[0] === name)) hastenHousekeeping();
-  const program = new URL(`${name}/main.ts`, import.meta.url);
-  process.argv[1] = fileURLToPath(program);
-  await import(program.href);
+  const source = join(import.meta.dirname, name, "main.ts");
+  const root = join(import.meta.dirname, "..", "..");
+  const program = process.env.BLUMFELD_UNBUNDLED === "1" ? source : (await bundled(root, [source])).get(source)!;
+  // Some checks start themselves again, in a namespace or on another version of Node.
+  process.argv[1] = program;
+  await import(pathToFileURL(program).href);
 } else {
   const rows = Object.entries(checkSummaries).map(([command, summary]) => `  ${command.padEnd(18)}${summary}\n`);
   const usage = `npm run check -- NAME [OPTIONS]\n${rows.join("")}`;

@@ -1,9 +1,7 @@
 // Real databases get random DDL and DML while their worker is killed and their topics change. The exit code is 0 only if
 // each copy is equal to its table or has a notice that names it, and is equal without a notice after `blum resync`.
 // Capture must also do no harm to an application that writes all the time, or to a reader of the copies.
-import { pathToFileURL } from "node:url";
 import { readCommandLine, refuseCommandLine, wholeNumberOption } from "../../support/command-line.ts";
-import { Bundles } from "../exactly-once/processes.ts";
 import { freshSeed } from "../seeded/seeds.ts";
 
 const usage = `npm run check -- migrations
@@ -36,15 +34,10 @@ const seeds =
   values.only?.split(",").map((each) => seedOption("only", each)!) ??
   Array.from({ length: givenCount ?? (givenSeed === undefined ? usualSeedCount : 1) }, (_, at) => firstSeed + at);
 
-// The sources would take ten seconds to load.
-const entry = values.wagtail ? "migrations/wagtail" : "migrations/run-batches";
-const bundles = await Bundles.create([entry], { keepsModuleUrls: true });
-process.once("exit", () => bundles.remove());
-const url = pathToFileURL(bundles.file(entry)).href;
 if (values.wagtail) {
-  const { runWagtail }: typeof import("./wagtail.ts") = await import(url);
+  const { runWagtail } = await import("./wagtail.ts");
   if (!(await runWagtail())) process.exitCode = 1;
 } else {
-  const { runBatches }: typeof import("./run-batches.ts") = await import(url);
+  const { runBatches } = await import("./run-batches.ts");
   if (!(await runBatches([...new Set(seeds)], jobs, values.search === true))) process.exitCode = 1;
 }

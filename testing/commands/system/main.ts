@@ -1,10 +1,12 @@
 // npm run test:system [-- FILE…]: installs the servers that the system tests need, or names what is missing, and runs
 // the tests. With arguments it only passes them to Vitest; those tests then install what they need themselves.
-// `--install` runs no tests, and also packs and installs the tarballs, for which several test files would wait.
+// `--install` runs no tests, and also makes the tarballs and the bundles, for which several checks would wait.
 // `--download` only fetches the servers.
 
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
+import { bundled } from "../../support/bundle-cache.ts";
+import { bundleSlowTests } from "../../support/bundled-tests.ts";
 import { requireBrowser } from "../../support/console/browser.ts";
 import { developerInstallation } from "../../support/installed-packages.ts";
 import { fetchMysql, requireMariadb, requirePostgresql } from "../compat/connect/databases.ts";
@@ -13,7 +15,7 @@ import { fetchMongodb } from "../compat/connect/mongodb.ts";
 import { fetchRabbitmq, fetchRedis } from "../compat/connect/queue-servers.ts";
 import { fetchElasticsearch } from "../compat/connect/search.ts";
 import { fetchTableReaders } from "../compat/lake/readers.ts";
-import { inTurn, projectDir } from "../compat/runner/cache.ts";
+import { compatDir, inTurn, projectDir } from "../compat/runner/cache.ts";
 
 const needs: Readonly<Record<string, () => Promise<unknown>>> = {
   PostgreSQL: requirePostgresql,
@@ -49,6 +51,10 @@ const providing = args.length === 0 || onlyInstalls ? inTurn("system-servers", p
 await Promise.allSettled([packing, providing]);
 await packing;
 if (!(await providing)) process.exit(1);
+if (args[0] === "--install") {
+  await bundleSlowTests(projectDir);
+  await bundled(projectDir, [join(compatDir, "main.ts")]);
+}
 if (onlyInstalls) process.exit(0);
 const vitest = [join(projectDir, "node_modules/vitest/vitest.mjs"), "run", "--project", "system-*", ...args];
 process.exit(spawnSync(process.execPath, vitest, { cwd: projectDir, stdio: "inherit" }).status ?? 1);
