@@ -1,4 +1,5 @@
-// The runs of `npm run check -- compat cdc`: change data capture from real databases. Each run is a file of tests.
+// The runs of `npm run check -- compat cdc`: change data capture from real databases. The system tests of
+// testing/suites/cdc run here only on the newest PostgreSQL, because their own tier has them on Debian's servers.
 
 import { fetchMysql, fetchPostgresql, requireMariadb, requirePostgresql } from "../connect/databases.ts";
 import { fetchJavaWorker } from "../connect/workers.ts";
@@ -18,14 +19,7 @@ interface CdcRun {
 const runs: readonly CdcRun[] = [
   {
     name: "cdc-postgres",
-    files: [
-      "postgres.system",
-      "postgres-cases.system",
-      "postgres-servers.system",
-      "postgres-outages.system",
-      "postgres-resync.system",
-      "kills.long",
-    ],
+    files: ["kills.long"],
     async prepare() {
       await requirePostgresql();
       return {};
@@ -34,10 +28,6 @@ const runs: readonly CdcRun[] = [
   {
     name: "cdc-mysql",
     files: [
-      "mariadb.system",
-      "mysql-cases.system",
-      "mariadb-in-use.system",
-      "mariadb-resync.system",
       "mysql-in-use.long",
       "mysql-resync.long",
       "mysql-delivery.long",
