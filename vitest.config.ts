@@ -71,7 +71,7 @@ function hasRoom(folder: string): boolean {
 /**
  * The projects of a run share the modules that Vite has transformed. The next run does not get them, because Vitest's
  * cache would not notice that an import now leads to another file. They are thousands of files, which a disk may take
- * ten seconds to write and remove, so they lie in memory if there is room. CI gives its runs one folder.
+ * ten seconds to write and remove, so they lie in memory if there is room.
  */
 const modulesFolder = join(
   hasRoom("/dev/shm") ? "/dev/shm" : tmpdir(),
@@ -88,7 +88,6 @@ const execArgv = [...briefRunFlags, "--disable-warning=KafkaClientWarning"];
 
 // The two projects of a tier have one `groupOrder`, so that no worker waits for the end of the first.
 const quickTier = {
-  setupFiles: ["testing/support/cpu-time-setup.ts"],
   maxWorkers,
   // The tests' buffers count as growth of the small heap, so V8 would collect all garbage every few seconds.
   execArgv: [...execArgv, "--heap-growing-percent=200", "--min-semi-space-size=16"],
@@ -120,15 +119,15 @@ export default defineConfig({
     testTimeout: 60_000,
     hookTimeout: 60_000,
     expect: { poll: { timeout: 20_000 } },
-    // A test that starts Vitest itself must not share this run's modules.
+    // A test that starts Vitest itself must not report its files as this run's.
     // With MSYSTEM, hints are quoted as for Git Bash on Windows, so tests expect one text on every system.
-    env: { BLUMFELD_MODULES_FOLDER: "", MSYSTEM: "MINGW64" },
+    env: { BLUMFELD_REPORT_FILES: "", MSYSTEM: "MINGW64" },
     pool: "forks",
-    setupFiles: ["testing/support/test-setup.ts"],
+    setupFiles: ["testing/support/test-setup.ts", "testing/support/cpu-time-setup.ts"],
     reporters: [bundledTests, new TestReporter(), ...(resultsFile === undefined ? [] : (["json"] as const))],
     outputFile: resultsFile,
     sequence: { sequencer: LongestFirst },
-    experimental: { fsModuleCache: true, fsModuleCachePath: process.env.BLUMFELD_MODULES_FOLDER || modulesFolder },
+    experimental: { fsModuleCache: true, fsModuleCachePath: modulesFolder },
     projects: projects.map((test) => ({ extends: true, test, plugins: [bundledTests.plugin] })),
   },
 });

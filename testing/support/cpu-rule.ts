@@ -4,6 +4,8 @@ declare module "vitest" {
   interface TaskMeta {
     /** The CPU time of a file's tests and hooks, without loading its modules. */
     cpuSeconds?: number;
+    /** The CPU time of the processes that they have started and waited for. Only Linux tells it. */
+    childCpuSeconds?: number;
   }
 }
 

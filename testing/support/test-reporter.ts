@@ -1,6 +1,7 @@
 // The reporter of every Vitest run. It prints failures with the commands that repeat them, the totals, and progress on
 // a terminal. With BLUMFELD_CHECK_SKIPS=1, as in CI, a skipped test that `skips.txt` does not list fails the run.
 // With BLUMFELD_CHECK_CPU=1, so does a quick file that takes too much CPU time.
+// With BLUMFELD_REPORT_FILES=1, it prints the result and the times of each file, which CI remembers.
 import { readFileSync } from "node:fs";
 import { DefaultReporter, type TestModule } from "vitest/node";
 import { cpuRuleFindings } from "./cpu-rule.ts";
@@ -26,6 +27,19 @@ function commandFor({ relativeModuleId }: TestModule): string {
   return [...given, "npx vitest run", relativeModuleId].join(" ");
 }
 
+function forbiddenSkipsOf(modules: readonly TestModule[]): string[] {
+  if (process.env.BLUMFELD_CHECK_SKIPS !== "1") return [];
+  const subject = process.env.BLUMFELD_SUBJECT === undefined ? "" : `${process.env.BLUMFELD_SUBJECT}: `;
+  // Vitest also marks the tests of a file as skipped if its set-up has failed. That file fails the run by itself.
+  const skipped = modules
+    .filter((module) => module.state() !== "failed")
+    .flatMap((module) =>
+      [...module.children.allTests("skipped")].map((test) => `${subject}${module.relativeModuleId} > ${test.fullName}`),
+    );
+  const list = readFileSync(new URL("../skips.txt", import.meta.url), "utf8");
+  return unlistedSkips(skipped, list, isWine ? ["win32", "wine"] : [process.platform]);
+}
+
 export class TestReporter extends DefaultReporter {
   constructor() {
     super({ silent: "passed-only" } as ConstructorParameters<typeof DefaultReporter>[0]);
@@ -47,22 +61,29 @@ export class TestReporter extends DefaultReporter {
     }
   }
 
+  /** The files share a process, so an error outside of their tests may come from any of them. */
+  #reportFiles(modules: readonly TestModule[], hasUnhandledErrors: boolean): void {
+    for (const module of modules) {
+      const countOf = (state: "passed" | "failed"): number => [...module.children.allTests(state)].length;
+      const isRight = ["passed", "skipped"].includes(module.state()) && forbiddenSkipsOf([module]).length === 0;
+      const { childCpuSeconds = 0, cpuSeconds = 0 } = module.meta();
+      const { collectDuration, duration } = module.diagnostic();
+      const result = {
+        passed: countOf("passed"),
+        failed: isRight && !hasUnhandledErrors ? 0 : Math.max(1, countOf("failed")),
+        seconds: (collectDuration + duration) / 1000,
+        cpuSeconds: cpuSeconds + childCpuSeconds,
+      };
+      this.log(`FILE  ${module.relativeModuleId} ${JSON.stringify(result)}`);
+    }
+  }
+
   override onTestRunEnd(...args: Parameters<DefaultReporter["onTestRunEnd"]>): void {
     super.onTestRunEnd(...args);
     for (const module of args[0].filter((each) => each.state() === "failed")) this.log(`REPEAT  ${commandFor(module)}`);
+    if (process.env.BLUMFELD_REPORT_FILES === "1") this.#reportFiles(args[0], args[1].length > 0);
     if (process.env.BLUMFELD_CHECK_CPU === "1") this.#checkCpuTimes(args[0]);
-    if (process.env.BLUMFELD_CHECK_SKIPS !== "1") return;
-    const subject = process.env.BLUMFELD_SUBJECT === undefined ? "" : `${process.env.BLUMFELD_SUBJECT}: `;
-    // Vitest also marks the tests of a file as skipped if its set-up has failed. That file fails the run by itself.
-    const skipped = args[0]
-      .filter((module) => module.state() !== "failed")
-      .flatMap((module) =>
-        [...module.children.allTests("skipped")].map(
-          (test) => `${subject}${module.relativeModuleId} > ${test.fullName}`,
-        ),
-      );
-    const list = readFileSync(new URL("../skips.txt", import.meta.url), "utf8");
-    for (const name of unlistedSkips(skipped, list, isWine ? ["win32", "wine"] : [process.platform])) {
+    for (const name of forbiddenSkipsOf(args[0])) {
       this.error(` FAIL  ${name}\nThe test was skipped, and testing/skips.txt does not list it.`);
       process.exitCode = 1;
     }

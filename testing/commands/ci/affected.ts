@@ -3,7 +3,6 @@
 import { readFileSync } from "node:fs";
 import { posix } from "node:path";
 import { filesBelow } from "../../support/project-files.ts";
-import { longestFiles } from "../../support/test-order.ts";
 import { projectDir } from "../compat/runner/cache.ts";
 import { distancesFrom, importersByFile } from "./import-graph.ts";
 import { foldersBySuite } from "./system-suites.ts";
@@ -19,19 +18,16 @@ export interface AffectedTests {
 export const testFile = /(?<!\.long)\.(test|golden|sim)\.ts$/;
 export const systemTestFile = /\.system\.test\.ts$/;
 /** Every test depends on these without importing them. */
-const commonFile =
-  /^(package(-lock)?\.json|vitest\.config\.ts|testing\/support\/(test-setup|plain-exports|bundled-tests)\.ts)$/;
+export const commonFile =
+  /^(package(-lock)?\.json|vitest\.config\.ts|testing\/support\/(test-setup|plain-exports|bundl[\w-]+)\.ts)$/;
 /** The distances of tests that do not import a changed file. They rank with those that import it directly, or nearly. */
 const sameFolderDistance = 1;
 const suiteDistance = 2;
-const usualSystemSeconds = 8;
-/** The times of `longestFiles` are those of a run in which about so many files share two cores. */
-export const filesAtOnce = 3;
 /** A test or a seeded check that loads a changed file through more imports than this mostly does not run its code. */
 export const importDistanceMax = 4;
 /** These tests start or pack the whole product. */
 const wholeProductTest = /^(testing\/suites\/whole|tools\/(package|executable))\/.*\.system\.test\.ts$/;
-const productFile = /^(core|host|broker|client|platform|apps|bin|tools\/build)\//;
+export const productFile = /^(core|host|broker|client|platform|apps|bin|tools\/build)\//;
 
 export const isBelow = (file: string, folder: string): boolean => file.startsWith(`${folder}/`);
 
@@ -68,7 +64,7 @@ export function affectedTests(
     .filter((file) => testFile.test(file))
     .map((test) => ({ test, distance: distanceOf(test) }))
     .filter(({ distance }) => Number.isFinite(distance))
-    .sort((one, other) => one.distance - other.distance || secondsOf(one.test) - secondsOf(other.test));
+    .sort((one, other) => one.distance - other.distance);
   const tests = ranked.map(({ test }) => test);
   return {
     quick: tests.filter((test) => !systemTestFile.test(test)),
@@ -83,8 +79,4 @@ export function testsAffectedBy(
   importers = importersByFile(projectDir, filesBelow(".")),
 ): AffectedTests {
   return affectedTests(changed, filesBelow("."), importers, (test, text) => readFileSync(test, "utf8").includes(text));
-}
-
-export function secondsOf(test: string): number {
-  return longestFiles[test] ?? usualSystemSeconds;
 }

@@ -1,26 +1,40 @@
-// Remembers when each check last ran, and in which commit it last passed. The folder lies outside of the clone, so that
-// all clones of a machine share it. Only the hunt reads it: what CI runs must follow from the commit alone.
+// Remembers when each check last ran, on which commit it passed, and how long that took. The folder lies outside of
+// the clone, so that all clones of a machine share it.
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
-import { homedir } from "node:os";
 import { join } from "node:path";
+import { type CheckTime, recordedTimes } from "../../support/recorded-times.ts";
+import { cacheDir } from "../compat/runner/cache.ts";
+import type { Check } from "./steps.ts";
 
-export interface LastRun {
-  /** The wall clock's time at the end of the check's last turn, whatever its result. 0 if it has never run. */
-  readonly endedMs: number;
-  readonly passedCommit: string | null;
+export interface Pass {
+  readonly commit: string;
+  readonly command: string;
+  readonly caseCount: number;
 }
 
+export interface LastRun {
+  /** The wall clock's time at the end of the check's last run, whatever its result. 0 if it has never run. */
+  readonly endedMs: number;
+  /** This is absent unless the last run on a commit has passed. */
+  readonly pass?: Pass;
+  /** The time of the last run that passed. */
+  readonly time?: CheckTime;
+}
+
+export interface CheckResult extends CheckTime {
+  readonly passed: number;
+  readonly failed: number;
+}
+
+/** A pass on one version of Node says nothing about another. */
 const usualFolder = (): string =>
-  process.env.BLUMFELD_CHECK_HISTORY ??
-  join(process.env.XDG_CACHE_HOME || join(homedir(), ".cache"), "blumfeld", "checks");
+  join(process.env.BLUMFELD_CHECK_HISTORY ?? join(cacheDir, "checks"), `node-${process.versions.node.split(".")[0]}`);
 
 export class CheckHistory {
-  readonly #commit: string;
   readonly #folder: string;
   readonly #wallMs: () => number;
 
-  constructor(commit: string, folder = usualFolder(), wallMs = Date.now) {
-    this.#commit = commit;
+  constructor(folder = usualFolder(), wallMs = Date.now) {
     this.#folder = folder;
     this.#wallMs = wallMs;
   }
@@ -32,17 +46,33 @@ export class CheckHistory {
       // A crash of the machine may leave an empty file.
       const isMissing = error instanceof SyntaxError || (error as NodeJS.ErrnoException).code === "ENOENT";
       if (!isMissing) throw error;
-      return { endedMs: 0, passedCommit: null };
+      return { endedMs: 0 };
     }
   }
 
-  /** A failure to write is only printed, because it must not change a run's verdict. */
-  record(name: string, hasPassed: boolean): void {
+  /** The times of these checks on this machine, or else those of the repository. A new check has none. */
+  timesOf(checks: readonly Check[]): Map<string, CheckTime> {
+    const recorded = recordedTimes();
+    const times = new Map<string, CheckTime>();
+    for (const { name } of checks) {
+      const time = this.lastRunOf(name).time ?? recorded.get(name);
+      if (time !== undefined) times.set(name, time);
+    }
+    return times;
+  }
+
+  /**
+   * `commit` is null if the run has tested uncommitted changes, which neither proves nor refutes any commit. A failure
+   * to write is only printed, because it must not change a run's verdict.
+   */
+  record({ command, name }: Check, { cpuSeconds, failed, passed, seconds }: CheckResult, commit: string | null): void {
     const file = this.#fileOf(name);
     try {
-      const passedCommit = hasPassed ? this.#commit : this.lastRunOf(name).passedCommit;
+      let { pass, time } = this.lastRunOf(name);
+      if (commit !== null) pass = failed === 0 ? { commit, command, caseCount: passed } : undefined;
+      if (failed === 0) time = { seconds, cpuSeconds };
       mkdirSync(this.#folder, { recursive: true });
-      writeFileSync(`${file}.${process.pid}`, JSON.stringify({ endedMs: this.#wallMs(), passedCommit }));
+      writeFileSync(`${file}.${process.pid}`, JSON.stringify({ endedMs: this.#wallMs(), pass, time }));
       renameSync(`${file}.${process.pid}`, file);
     } catch (error) {
       console.warn(`The run of ${name} could not be remembered: ${error}`);

@@ -1,134 +1,109 @@
-// One run of .ci/run: starts its steps, collects their results and what was left out, and prints the summary.
-import { projectDir } from "../compat/runner/cache.ts";
-import { run } from "../compat/runner/process.ts";
-import { type Outcome, outcomeOf } from "./outcome.ts";
-import type { Step } from "./steps.ts";
+// One run of .ci/run: keeps the cores busy with its checks, shows the progress, and remembers each result.
+import type { CheckHistory } from "./check-history.ts";
+import type { Failure, Row } from "./report.ts";
+import { type JobResult, nameOf } from "./run-job.ts";
+import { canStart, hungSecondsOf, type Job, nextJob, reservedSecondsOf, sumOf, type Times } from "./schedule.ts";
+import { type Check, installation, needsInstallation } from "./steps.ts";
 
-export interface PlannedStep {
-  readonly stage: string;
-  readonly isAlone?: boolean;
-  readonly env?: Readonly<Record<string, string>>;
-  /** Is called when the step is next, and again when it can start, so it can look at the clock. Null leaves it out. */
-  readonly decide: () => Step | null;
-  /** Is called unless the step was left out or cut off. */
-  readonly onEnd?: (hasPassed: boolean) => void;
-  /** A step that runs for so long has hung, and fails. */
-  readonly deadlineMs?: number;
-  /** If this is given, the step is stopped at this age of the run, and counts as left out unless it has failed so far. */
-  readonly cutOffSeconds?: number;
+export interface RunHost {
+  readonly coreCount: number;
+  readonly history: Pick<CheckHistory, "record" | "timesOf">;
+  /** The time since .ci/run began, before it installed anything. */
+  elapsedSeconds(): number;
+  runJob(job: Job, deadlineSeconds: number): Promise<JobResult>;
+  /** The commit that is being tested. It is null once the working tree has differed from it. */
+  testedCommit(): Promise<string | null>;
+  say(line: string): void;
 }
 
-interface Result extends Outcome {
-  readonly stage: string;
-  readonly step: Pick<Step, "name" | "command">;
-  readonly seconds: number;
-  /** Its share of the run's time: a step that runs beside another counts half. */
-  readonly machineSeconds: number;
-}
-
-const stepMsMax = 20 * 60_000;
-const graceMs = 5_000;
-const stepsAtOnce = 2;
+const nightlySecondsMax = 5 * 3600;
 const outputLinesMax = 25;
-const commandLengthMax = 400;
-const failureSign = /^ ?(FAIL |❯ .* failed)/m;
-
-export const say = (line: string): void => void process.stdout.write(`${line}\n`);
-
-export function always(stage: string, step: Step, deadlineMs?: number): PlannedStep {
-  return { stage, isAlone: step.isAlone, decide: () => step, deadlineMs };
-}
+const barWidth = 20;
 
 export class CiRun {
-  readonly leftOut: string[] = [];
-  readonly #results: Result[] = [];
-  readonly #startedMs: number;
-  readonly #preparedSeconds: number;
-  readonly #seed: number;
-  readonly #say: typeof say;
+  readonly rows: Row[] = [];
+  readonly failures: Failure[] = [];
+  readonly #host: RunHost;
+  readonly #checks: readonly Check[];
+  readonly #times: Times;
+  readonly #limitSeconds: number;
 
-  /** `startedMs` is the wall clock's time at which .ci/run began, before it installed anything. */
-  constructor(startedMs: number, seed: number, print = say) {
-    this.#startedMs = startedMs;
-    this.#preparedSeconds = this.elapsedSeconds;
-    this.#seed = seed;
-    this.#say = print;
+  /** The checks start in their order. One that still runs at the age `limitSeconds` fails. */
+  constructor(host: RunHost, checks: readonly Check[], limitSeconds = Number.POSITIVE_INFINITY) {
+    // The installation runs beside the source and seeded checks.
+    const at = checks.findIndex(({ stage }) => stage !== "test");
+    this.#checks = checks.some(needsInstallation) ? checks.toSpliced(at, 0, installation) : checks;
+    this.#host = host;
+    this.#times = host.history.timesOf(this.#checks);
+    this.#limitSeconds = limitSeconds;
   }
 
-  get elapsedSeconds(): number {
-    return (Date.now() - this.#startedMs) / 1000;
+  /** The checks that have no result yet. */
+  get open(): Check[] {
+    const ended = new Set(this.rows.map(({ check }) => check));
+    return this.#checks.filter((check) => !ended.has(check));
   }
 
-  /** Starts the steps in their order, two at a time unless one needs to be alone. */
-  async runAll(steps: readonly PlannedStep[]): Promise<void> {
-    const running = new Set<Promise<void>>();
-    for (const planned of steps) {
-      // A step that is too late already must not make the next ones wait for a free machine.
-      if (planned.decide() === null) continue;
-      while (running.size >= (planned.isAlone === true ? 1 : stepsAtOnce)) await Promise.race(running);
-      const ended: Promise<void> = this.#runOne(planned).finally(() => running.delete(ended));
-      running.add(ended);
-      if (planned.isAlone === true) await ended;
+  async run(): Promise<void> {
+    const running = new Map<Job, Promise<unknown>>();
+    for (;;) {
+      const jobs = [...running.keys()];
+      const job = this.#nextJob(jobs.flat());
+      if (job.length === 0 && jobs.length === 0) return;
+      if (job.length > 0 && canStart(job, jobs, this.#times, this.#host.coreCount)) {
+        const ended = this.#runJob(job).finally(() => running.delete(job));
+        running.set(job, ended);
+      } else await Promise.race(running.values());
     }
-    await Promise.all(running);
   }
 
-  async #runOne(planned: PlannedStep): Promise<void> {
-    const step = planned.decide();
-    if (step === null) return;
-    const { cutOffSeconds = Number.POSITIVE_INFINITY, deadlineMs: hungMs = stepMsMax, stage } = planned;
-    const startSeconds = this.elapsedSeconds;
-    const deadlineMs = Math.max(1, Math.min(hungMs, (cutOffSeconds - startSeconds) * 1000));
-    const env = { BLUMFELD_CHECK_SKIPS: "1", BLUMFELD_SEED: String(this.#seed), ...planned.env };
-    const options = { cwd: projectDir, env, deadlineMs, graceMs };
-    this.#say(`\n${step.name} starts at ${Math.round(startSeconds)} s.`);
-    const { code, output, seconds, timedOut } = await run("bash", ["-c", step.command], options);
-    if (timedOut && deadlineMs < hungMs && !failureSign.test(output)) {
-      this.leftOut.push(`the end of ${step.name}, which was stopped when the time was over`);
-      return;
-    }
-    const text = timedOut ? `${output}\nFAIL  no end after ${Math.round(deadlineMs / 1000)} s` : output;
-    this.#say([`\n== ${step.name}`, ...text.trimEnd().split("\n").slice(-outputLinesMax)].join("\n"));
-    const outcome = outcomeOf(text, code);
-    this.#results.push({
-      stage,
-      step,
-      seconds,
-      machineSeconds: seconds / (planned.isAlone === true ? 1 : stepsAtOnce),
-      ...outcome,
-    });
-    planned.onEnd?.(outcome.failed === 0);
+  #nextJob(running: readonly Check[]): Job {
+    const isInstalling = running.includes(installation);
+    const waiting = this.open.filter(
+      (check) => !running.includes(check) && !(isInstalling && needsInstallation(check)),
+    );
+    const leftSeconds = (this.#limitSeconds - this.#host.elapsedSeconds()) / this.#slowdown();
+    const fits = (job: Job) => job[0]!.isInEveryRun === true || reservedSecondsOf(job, this.#times) <= leftSeconds;
+    return nextJob(waiting, this.#times, fits);
   }
 
-  /** Prints the failures, the times, what was left out, and the totals. Returns whether nothing has failed. */
-  report(): boolean {
-    const results = this.#results;
-    const say = this.#say;
-    const row = (name: string, ...cells: readonly (number | string)[]): void =>
-      say(`${name.padEnd(38)}${cells.map((cell) => String(cell).padStart(9)).join("")}`);
-    const failures = results.filter(({ failed }) => failed > 0);
-    for (const { reasons, step } of failures) {
-      say(`\n== What failed in ${step.name}\n${reasons.join("\n")}`);
-      if (step.command.length <= commandLengthMax)
-        say(`The whole step: export BLUMFELD_SEED=${this.#seed}; ${step.command}`);
-    }
-    say("");
-    row("stage and step", "seconds", "passed", "failed");
-    row("npm ci, or the build", Math.round(this.#preparedSeconds));
-    for (const stage of new Set(results.map((result) => result.stage))) {
-      const own = results.filter((result) => result.stage === stage);
-      row(stage, Math.round(sumOf(own, "machineSeconds")), sumOf(own, "passed"), sumOf(own, "failed"));
-      for (const { failed, passed, seconds, step } of own) row(`  ${step.name}`, Math.round(seconds), passed, failed);
-    }
-    row("all, some side by side", Math.round(this.elapsedSeconds));
-    if (this.leftOut.length > 0) say(`\nThis run has left out:\n${this.leftOut.map((line) => `- ${line}`).join("\n")}`);
-    // A viewer may show only the end of a long output.
-    for (const { reasons, step } of failures) say(`\nFailed: ${step.name}\n${reasons.slice(0, 3).join("\n")}`);
-    say(`\n${sumOf(results, "passed")} passed, ${sumOf(results, "failed")} failed`);
-    return sumOf(results, "failed") === 0;
+  /** How much longer than their measured times the checks of this run have taken. */
+  #slowdown(): number {
+    // The installation's time depends on the cache, and not on the machine's speed.
+    const rows = this.rows.filter(
+      ({ check, failed }) => failed === 0 && check !== installation && this.#times.has(check.name),
+    );
+    const usual = rows.reduce((sum, { check }) => sum + sumOf([check], this.#times), 0);
+    return Math.max(1, rows.reduce((sum, { seconds }) => sum + seconds, 0) / Math.max(1, usual));
   }
-}
 
-function sumOf(results: readonly Result[], key: "passed" | "failed" | "machineSeconds"): number {
-  return results.reduce((count, result) => count + result[key], 0);
+  async #runJob(job: Job): Promise<void> {
+    const host = this.#host;
+    const isNightly = job[0]!.stage === "nightly";
+    const hungSeconds = isNightly ? nightlySecondsMax : hungSecondsOf(job, this.#times) * this.#slowdown();
+    const deadlineSeconds = Math.max(1, Math.min(hungSeconds, this.#limitSeconds - host.elapsedSeconds()));
+    host.say(`start  ${nameOf(job)}`);
+    const { output, reasons, results, seconds } = await host.runJob(job, deadlineSeconds);
+    const commit = await host.testedCommit();
+    for (const [at, check] of job.entries()) {
+      this.rows.push({ ...results[at]!, check, commit });
+      // A nightly run has the name of its slice, but takes far longer.
+      if (!isNightly) host.history.record(check, results[at]!, commit);
+    }
+    const failed = job.filter((_, at) => results[at]!.failed > 0);
+    if (failed.length > 0) this.failures.push({ checks: failed, reasons });
+    if (failed.length > 0 || isNightly) host.say(output.trimEnd().split("\n").slice(-outputLinesMax).join("\n"));
+    host.say(`${failed.length > 0 ? `FAIL   ${nameOf(failed)}` : `ok     ${nameOf(job)}`}, ${Math.round(seconds)} s`);
+    host.say(this.#progress());
+  }
+
+  #progress(): string {
+    const elapsed = this.#host.elapsedSeconds();
+    const needed = (this.#slowdown() * sumOf(this.open, this.#times, "cpuSeconds")) / this.#host.coreCount;
+    const left = Math.max(0, Math.min(needed, this.#limitSeconds - elapsed));
+    const bar = "█".repeat(Math.round((barWidth * elapsed) / Math.max(1, elapsed + left))).padEnd(barWidth, "░");
+    const failedCount = this.rows.filter(({ failed }) => failed > 0).length;
+    const counts = `${this.rows.length} of ${this.#checks.length} checks, ${failedCount} failed`;
+    return `       ${bar} ${counts}, minute ${Math.ceil(elapsed / 60)} of about ${Math.ceil((elapsed + left) / 60)}`;
+  }
 }

@@ -1,108 +1,181 @@
-// The program behind .ci/run. It ends with the time of each stage, what it has left out, and `N passed, N failed`.
+// The program behind .ci/run. It ends with a report of its checks, and the line `N passed, N failed`.
 
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { existsSync, mkdirSync, writeFileSync } from "node:fs";
+import { availableParallelism } from "node:os";
+import { join, relative } from "node:path";
 import { readCommandLine, refuseCommandLine } from "../../support/command-line.ts";
 import { filesBelow } from "../../support/project-files.ts";
+import { writeRecordedTimes } from "../../support/recorded-times.ts";
+import { cloneCacheDir, projectDir } from "../compat/runner/cache.ts";
 import { seedOf } from "../seeded/seeds.ts";
-import { runChanged } from "./changed-run.ts";
-import { git, rememberPassed } from "./changes.ts";
+import { testsAffectedBy } from "./affected.ts";
+import { Change } from "./change.ts";
 import { CheckHistory } from "./check-history.ts";
-import { allChecks, type Check } from "./checks.ts";
-import { always, CiRun, say } from "./ci-run.ts";
+import { allChecks } from "./checks.ts";
+import { CiRun, type RunHost } from "./ci-run.ts";
+import { cleanCommit, committedChanges, filesChangedSince, git, ownChanges, rememberPassed } from "./git-changes.ts";
+import { importersByFile } from "./import-graph.ts";
 import { allLongRuns } from "./long-runs.ts";
-import { QueueRun } from "./run-queue.ts";
-import { installation, judges, type RunFacts } from "./steps.ts";
-import { queueOfCommit, runStages, stageNames } from "./whole-run.ts";
+import { changedPlan, completePlan, type Plan, plainPlan } from "./plans.ts";
+import { reportOf } from "./report.ts";
+import { runJob } from "./run-job.ts";
+import { type Check, installation, judges, stageNames } from "./steps.ts";
 
-const usage = `.ci/run                  all stages, in at most 30 minutes
+const usage = `.ci/run                  as many checks as fit into 30 minutes, the affected ones first
 .ci/run changed          what your changes can affect, in at most 10 minutes
-.ci/run STAGE…           some of: ${stageNames.join(", ")}
-.ci/run queue            prints the queue of this commit, and runs nothing
-.ci/run slice [NAME…]    these checks of the queue, or all but the system tests, without a time limit
+.ci/run all              the whole list of behaviour. You can stop it, and continue it with the same command
+  --release              also the list of a release
+  --status               only prints the report, and fails if a check has still to run
+.ci/run STAGE…           like the first form, for some of: ${stageNames.join(", ")}
+.ci/run queue            prints both lists, in the order of the first form, and runs nothing
+.ci/run slice [NAME…]    these checks, or all but the system tests, without a time limit
 .ci/run nightly [NAME…]  the full form of these long runs, or of all, which takes hours
 .ci/run list             the names of the long runs, as JSON
+.ci/run times            writes this machine's times of the checks into testing/times.txt
 
 Seeds come from the commit's hash, so a commit's verdict can be repeated. The nightly run takes them from the date.
+
+"all" skips a check that has passed on this machine, unless a change since that commit can affect it.
 
 "changed" compares the working tree with the first of these that exists: the commit CI_BASE; the last commit that
 passed in this clone; the upstream branch, if you are ahead of it; the last commit, if there are uncommitted changes;
 the commit before it.
 
-The queue of a whole run begins with the checks that cover the files changed since CI_BASE. Without that variable, the
+The first form begins with the checks that cover the files changed since CI_BASE. Without that variable, the
 changes are those of the four hours before the last commit. The hash orders the other checks.
 `;
 
-const nightlyStepMsMax = 5 * 3_600_000;
+const say = (line: string): void => void process.stdout.write(`${line}\n`);
 
-/** Returns the names, or all known names if there are none. Ends the process at an unknown name. */
-function checked(names: readonly string[], known: readonly string[]): readonly string[] {
-  const unknown = names.find((name) => !known.includes(name));
-  if (unknown !== undefined) refuseCommandLine(usage, `${unknown} is not one of ${known.join(", ")}`);
-  return names.length === 0 ? known : names;
+const flag = { type: "boolean" } as const;
+const { positionals, values } = readCommandLine(usage, {
+  allowPositionals: true,
+  options: { release: flag, status: flag },
+});
+const [form = "", ...names] = positionals;
+if (form !== "all" && Object.keys(values).length > 0) refuseCommandLine(usage, "Only .ci/run all takes options.");
+if (["all", "changed", "queue", "list", "times"].includes(form) && names.length > 0)
+  refuseCommandLine(usage, `.ci/run ${form} takes no names, but has got ${names.join(" ")}.`);
+
+const startedMs = Number(process.env.BLUMFELD_CI_STARTED ?? Date.now() / 1000) * 1000;
+const commit = await git("rev-parse", "HEAD");
+const seedText = form === "nightly" ? new Date().toISOString().slice(0, 10) : commit;
+const seed = seedOf(seedText);
+const files = filesBelow(".");
+const checks = allChecks(files, existsSync(judges));
+const history = new CheckHistory();
+const logsDir = join(cloneCacheDir, "logs");
+let importers: Map<string, string[]> | undefined;
+let isUnchanged = (await cleanCommit()) === commit;
+
+const host: RunHost = {
+  coreCount: availableParallelism(),
+  history,
+  say,
+  elapsedSeconds: () => (Date.now() - startedMs) / 1000,
+  async runJob(job, deadlineSeconds) {
+    const env = { BLUMFELD_SEED: String(seed) };
+    const result = await runJob(job, { cwd: projectDir, env, deadlineMs: deadlineSeconds * 1000 });
+    mkdirSync(logsDir, { recursive: true });
+    for (const { name } of job) writeFileSync(join(logsDir, `${name.replaceAll("/", "--")}.log`), result.output);
+    return result;
+  },
+  async testedCommit() {
+    if ((await cleanCommit()) !== commit) isUnchanged = false;
+    return isUnchanged ? commit : null;
+  },
+};
+
+function changeOf(changed: readonly string[]): Change {
+  importers ??= importersByFile(projectDir, files);
+  return new Change(changed, testsAffectedBy(changed, importers), importers);
 }
 
-function runSlices(run: CiRun, queueRun: QueueRun, names: readonly string[], { hasJudges }: RunFacts): Promise<void> {
-  const queued = allChecks(filesBelow("."), hasJudges);
-  // The seeded checks are in every run and not in the queue, but they have a short form too.
-  const seeded = allLongRuns
-    .filter(({ isOnlyNightly, name }) => isOnlyNightly !== true && !queued.some((check) => check.name === name))
-    .map((longRun): Check => ({ ...longRun, stage: "seeded", command: longRun.slice ?? longRun.full }));
-  const files = queued.filter(({ name, stage }) => stage === "system" && names.includes(name));
-  const known = [...seeded, ...files, ...queued.filter(({ stage }) => stage !== "system")];
-  const wanted = checked(
-    names,
-    known.map(({ name }) => name),
-  ).map((name) => known.find((check) => check.name === name)!);
-  const others = wanted.filter(({ stage }) => stage !== "system").map((check) => [check]);
-  return run.runAll([
-    ...(wanted.some(({ needsServers }) => needsServers === true) ? [always("install", installation)] : []),
-    ...queueRun.stepsOf(files.length > 0 ? [files, ...others] : others, { plannedSeconds: Number.POSITIVE_INFINITY }),
-  ]);
+/** The checks that the command line names, or the usual ones. Ends the process at an unknown name. */
+function namedAmong(known: readonly Check[], usual: readonly Check[]): readonly Check[] {
+  const choices = usual.map(({ name }) => name).join(", ");
+  const named = (name: string): Check =>
+    known.find((check) => check.name === name) ?? refuseCommandLine(usage, `${name} is not one of ${choices}`);
+  return names.length === 0 ? usual : [...new Set(names)].map(named);
 }
 
-function runNightly(run: CiRun, names: readonly string[]): Promise<void> {
-  const wanted = checked(
-    names,
-    allLongRuns.map(({ name }) => name),
-  );
-  return run.runAll(
-    allLongRuns
-      .filter(({ name }) => wanted.includes(name))
-      .map(({ full, name }) => always("nightly", { name, command: full, isAlone: true }, nightlyStepMsMax)),
-  );
+function planOfAll(): Promise<Plan> {
+  if (!isUnchanged)
+    refuseCommandLine(usage, ".ci/run all tests a commit, but the working tree has changes. Commit or stash them.");
+  const listed = checks.filter(({ isForRelease }) => values.release === true || isForRelease !== true);
+  return completePlan(listed, history, async (passed) => {
+    const changed = await filesChangedSince(passed);
+    return changed === null ? null : changeOf(changed);
+  });
 }
 
-async function printQueue(facts: RunFacts): Promise<void> {
-  const { affected, inTurn } = await queueOfCommit(stageNames, facts);
-  say("why       stage     seconds  check");
-  for (const [why, batches] of Object.entries({ affected, "in turn": inTurn }))
-    for (const { name, seconds, stage } of batches.flat())
-      say(`${why.padEnd(10)}${stage.padEnd(10)}${String(seconds).padStart(7)}  ${name}`);
+async function planOf(): Promise<Plan> {
+  if (form === "all") return planOfAll();
+  if (form === "slice") {
+    const others = allLongRuns.map(({ full, name, slice = full }): Check => ({ name, stage: "long", command: slice }));
+    const usual = checks.filter(({ stage }) => !["source", "test", "system"].includes(stage));
+    return { checks: namedAmong([...checks, ...others], usual) };
+  }
+  if (form === "nightly") {
+    const runs = allLongRuns.map(({ full, name }): Check => ({ name, stage: "nightly", command: full, isAlone: true }));
+    return { checks: namedAmong(runs, runs) };
+  }
+  if (form === "changed") {
+    const { base, files: changed } = await ownChanges();
+    say(`${changed.length} files have changed since ${base}.`);
+    return changedPlan(checks, changeOf(changed), seed);
+  }
+  const unknown = positionals.find((name) => !stageNames.some((stage) => stage === name));
+  if (unknown !== undefined) refuseCommandLine(usage, `${unknown} is not one of ${stageNames.join(", ")}`);
+  const chosen = checks.filter(({ stage }) => form === "" || positionals.includes(stage));
+  return plainPlan(chosen, changeOf(await committedChanges()), seed);
 }
 
-async function main(words: readonly string[]): Promise<boolean> {
-  const [form, ...rest] = words;
-  const commit = await git("rev-parse", "HEAD");
-  const seedText = form === "nightly" ? new Date().toISOString().slice(0, 10) : commit;
-  const folder = mkdtempSync(join(tmpdir(), "blumfeld-ci-"));
-  process.once("exit", () => rmSync(folder, { recursive: true, force: true }));
-  const isFreshClone = process.env.BLUMFELD_CI_FRESH === "1";
-  const facts = { seed: seedOf(seedText), hasJudges: existsSync(judges), folder, isFreshClone };
-  const run = new CiRun(Number(process.env.BLUMFELD_CI_STARTED ?? Date.now() / 1000) * 1000, facts.seed);
-  const queueRun = new QueueRun(run, new CheckHistory(commit));
-  say(`The seed of ${seedText} is ${facts.seed}.`);
-  if (form === "queue") return printQueue(facts).then(() => true);
-  if (form === "slice") await runSlices(run, queueRun, rest, facts);
-  else if (form === "nightly") await runNightly(run, rest);
-  else if (form === "changed" && rest.length === 0) await runChanged(run, queueRun, facts);
-  else await runStages(run, queueRun, checked(words, stageNames), facts);
-  const hasPassed = run.report();
-  if (hasPassed && (form === undefined || form === "changed")) await rememberPassed(commit);
+async function printLists(): Promise<void> {
+  const change = changeOf(await committedChanges());
+  const times = history.timesOf(checks);
+  say("list       affected  stage     seconds  check");
+  for (const check of new Set([...plainPlan(checks, change, seed).checks, ...checks])) {
+    const list = check.isForRelease === true ? "release" : "behaviour";
+    const affected = change.affects(check) ? "yes" : "no";
+    const seconds = times.get(check.name)?.seconds.toFixed(0) ?? "?";
+    say(`${list.padEnd(11)}${affected.padEnd(10)}${check.stage.padEnd(10)}${seconds.padStart(7)}  ${check.name}`);
+  }
+}
+
+/** Prints the report, and returns whether the run has passed. */
+function report(plan: Plan, run: CiRun, hasEnded: boolean): boolean {
+  const notes = [...(plan.notes ?? [])];
+  // What ran on a changed tree proves nothing about the commit.
+  const voided = run.rows.filter((row) => form === "all" && row.commit === null && row.failed === 0);
+  const omitted = [...run.open, ...voided.map(({ check }) => check)].filter((check) => check !== installation);
+  if (voided.length > 0) notes.push("The working tree changed during the run. Use a second clone for .ci/run all.");
+  if (omitted.length > 0)
+    notes.push(`To run what has not passed yet: .ci/run all${values.release ? " --release" : ""}`);
+  if (!existsSync(judges)) notes.push(`The reference cases are on no list, because ${judges} does not exist.`);
+  if (run.rows.length > 0)
+    notes.push(`The run took ${Math.round(host.elapsedSeconds())} s. Its logs are in ${relative(".", logsDir)}.`);
+  const rows = [...(plan.earlier ?? []), ...run.rows];
+  const mayOmit = hasEnded && plan.limitSeconds !== undefined;
+  const { hasPassed, text } = reportOf({ rows, failures: run.failures, omitted, mayOmit, notes, seed });
+  say(text);
   return hasPassed;
 }
 
-const { positionals } = readCommandLine(usage, { allowPositionals: true });
-if (positionals[0] === "list") say(JSON.stringify(allLongRuns.map(({ name }) => name)));
-else process.exitCode = (await main(positionals)) ? 0 : 1;
+async function runPlan(plan: Plan): Promise<boolean> {
+  say(`The seed of ${seedText} is ${seed}.`);
+  if (plan.earlier !== undefined) say(`${plan.earlier.length} checks have passed, and ${plan.checks.length} are open.`);
+  const run = new CiRun(host, plan.checks, plan.limitSeconds);
+  const reportStop = (): boolean => report(plan, run, false);
+  process.once("exit", reportStop);
+  if (values.status !== true) await run.run();
+  process.off("exit", reportStop);
+  const hasPassed = report(plan, run, true);
+  if (hasPassed && ["", "changed", "all"].includes(form)) await rememberPassed(commit);
+  return hasPassed;
+}
+
+if (form === "list") say(JSON.stringify(allLongRuns.map(({ name }) => name)));
+else if (form === "queue") await printLists();
+else if (form === "times") writeRecordedTimes(history.timesOf([installation, ...checks]));
+else process.exitCode = (await runPlan(await planOf())) ? 0 : 1;

@@ -1,7 +1,6 @@
 // The parts of `npm run check -- released`, each with the folders whose stored data it opens.
 import { allCases, type Case, partNames, partOf } from "../released/cases.ts";
-import type { Check } from "./checks.ts";
-import { check } from "./steps.ts";
+import { type Check, check } from "./steps.ts";
 
 const platform = (...names: string[]): string[] => names.map((name) => `platform/${name}`);
 
@@ -22,7 +21,7 @@ export const releasedParts: readonly Check[] = partNames.map((part) => {
     stage: "released",
     name: `released-${part}`,
     command: check(`released ${part}`),
-    folders: [...foldersByData[data], "testing/commands/released"],
-    seconds: data === "platform" ? 90 : 45,
+    folders: foldersByData[data],
+    sources: ["testing/commands/released"],
   };
 });

@@ -3,14 +3,15 @@ import { rmSync } from "node:fs";
 import { readCommandLine, refuseCommandLine, wholeNumberOption } from "../../support/command-line.ts";
 import { filesBelow } from "../../support/project-files.ts";
 import { CheckHistory } from "../ci/check-history.ts";
-import { allChecks, type Check, stepOf } from "../ci/checks.ts";
-import { type Batch, hungSecondsOf, shuffled } from "../ci/queue.ts";
-import { check as checkCommand } from "../ci/steps.ts";
+import { allChecks } from "../ci/checks.ts";
+import { commandOf, type JobResult, nameOf, runJob } from "../ci/run-job.ts";
+import { hungSecondsOf, type Job } from "../ci/schedule.ts";
+import { type Check, check as checkCommand } from "../ci/steps.ts";
 import { cacheDir } from "../compat/runner/cache.ts";
-import { type CommandResult, run } from "../compat/runner/process.ts";
+import { run } from "../compat/runner/process.ts";
 import { ciSeedsSeconds, seededChecks } from "../seeded/checks.ts";
 import { killTests } from "../seeded/kill-tests.ts";
-import { freshSeed } from "../seeded/seeds.ts";
+import { freshSeed, shuffled } from "../seeded/seeds.ts";
 import { findingsOfTurn, writeFinding } from "./findings.ts";
 import { folderForCopy, makePrivateCopy } from "./private-copy.ts";
 import { nextTurn } from "./turns.ts";
@@ -28,7 +29,6 @@ first line is the command that repeats it. The exit code is 1 if there was a fai
 
 /** A check that has failed so often on fresh seeds gets no further turn, because more failures would be the same. */
 const findingsPerCheckMax = 5;
-const graceMs = 5_000;
 
 const text = { type: "string" } as const;
 const { values } = readCommandLine(usage, {
@@ -37,9 +37,18 @@ const { values } = readCommandLine(usage, {
 const minutes = wholeNumberOption(usage, "minutes", values.minutes, 1) ?? Number.POSITIVE_INFINITY;
 const turnSeconds = wholeNumberOption(usage, "seconds", values.seconds, 1) ?? 30;
 
-function onFreshSeed(name: string, words: string, seconds: number): Check {
-  return { stage: "seeded", name, command: checkCommand(`${words} --seed $BLUMFELD_SEED`), folders: [], seconds };
+const history = new CheckHistory();
+const listed = allChecks(filesBelow("."), false).filter(({ isInEveryRun }) => isInEveryRun !== true);
+const times = history.timesOf(listed);
+
+/** A form of a check that only the hunt has. `seconds` says how long it takes, unless CI has measured that. */
+function ownForm(name: string, words: string, seconds?: number): Check {
+  if (seconds !== undefined) times.set(name, { seconds, cpuSeconds: seconds });
+  return { stage: "seeded", name, command: checkCommand(words) };
 }
+
+const onFreshSeed = (name: string, words: string, seconds?: number): Check =>
+  ownForm(name, `${words} --seed $BLUMFELD_SEED`, seconds);
 
 const seeded = [
   ...seededChecks.map(({ name, words }) =>
@@ -49,11 +58,13 @@ const seeded = [
 ];
 const fresh = [
   ...seeded,
-  ...killTests.map(({ name, seconds, short }) => onFreshSeed(name, short, seconds)),
+  ...killTests.map(({ name, short }) => onFreshSeed(name, short)),
+  ...listed.filter(({ name }) => ["sql-queries", "streams-topologies", "types", "soak"].includes(name)),
   onFreshSeed("world-steps", "world --steps 8", 360),
 ];
 const overdue = [
-  ...allChecks(filesBelow("."), false).filter(({ stage }) => stage !== "kills"),
+  ...listed.filter(({ name }) => !fresh.some((check) => check.name === name)),
+  ownForm("lake-kills-long", "compat lake-kills", 480),
   onFreshSeed("world-round", "world", 1500),
   // Only a long run demands that every rare branch is reached. It uses both cores.
   ...seededChecks.map(({ ciSeeds, longSeeds, name, words }) =>
@@ -84,44 +95,45 @@ const freshShare = { checks: chosen.filter((check) => fresh.includes(check)), us
 const overdueShare = { checks: chosen.filter((check) => overdue.includes(check)), usedSeconds: 0 };
 const tallies = new Map<string, { seconds: number; seedCount: number; findingCount: number }>();
 const code = await describeCode();
-const history = new CheckHistory(code);
+const commit = /^\w+$/.test(code) ? code : null;
 const copy = folderForCopy();
 const leftSeconds = (): number => minutes * 60 - process.uptime();
 
 /** CI runs a kill test on its fixed seed, which must not count as a turn on a fresh one. */
 const historyNameOf = (name: string): string => (fresh.some((check) => check.name === name) ? `fresh-${name}` : name);
 
-function runInCopy(command: string, hungSeconds: number): Promise<CommandResult> {
+function runInCopy(job: Job, seed: number, hungSeconds: number): Promise<JobResult> {
   const env = {
-    BLUMFELD_CHECK_SKIPS: "1",
+    BLUMFELD_SEED: String(seed),
     NO_COLOR: "1",
     FORCE_COLOR: undefined,
     BLUMFELD_COMPAT_CACHE: cacheDir,
     TMPDIR: copy.temporary,
   };
   const deadlineMs = Math.max(1, 1000 * Math.min(leftSeconds(), hungSeconds));
-  return run("bash", ["-c", command], { cwd: copy.project, env, deadlineMs, graceMs });
+  return runJob(job, { cwd: copy.project, env, deadlineMs });
 }
 
-async function takeTurn(batch: Batch): Promise<void> {
-  const first = batch[0]!;
+async function takeTurn(job: Job): Promise<void> {
+  const first = job[0]!;
   const share = fresh.includes(first) ? freshShare : overdueShare;
   const name = first.stage === "system" ? "system" : first.name;
   const tally = tallies.get(name) ?? { seconds: 0, seedCount: 0, findingCount: 0 };
   tallies.set(name, tally);
   const seed = freshSeed();
-  const step = stepOf(batch);
-  const command = `BLUMFELD_SEED=${seed} ${step.command.replaceAll("$BLUMFELD_SEED", String(seed))}`;
-  const lastPass = history.lastRunOf(historyNameOf(first.name)).passedCommit ?? "no commit on this machine";
-  console.log(`${step.name}: seed ${seed}, last passed in ${lastPass}`);
+  const hungSeconds = hungSecondsOf(job, times);
+  const command = `BLUMFELD_SEED=${seed} ${commandOf(job).replaceAll("$BLUMFELD_SEED", String(seed))}`;
+  const lastPass = history.lastRunOf(historyNameOf(first.name)).pass?.commit.slice(0, 9) ?? "no commit on this machine";
+  console.log(`${nameOf(job)}: seed ${seed}, last passed in ${lastPass}`);
 
   const startedSeconds = process.uptime();
-  const result = await runInCopy(command, hungSecondsOf(batch));
+  const result = await runInCopy(job, seed, hungSeconds);
   const isCutOff = result.timedOut && leftSeconds() <= 1;
-  if (isCutOff) console.log(`${step.name} was stopped, because the hunt's time is over.`);
+  if (isCutOff) console.log(`${nameOf(job)} was stopped, because the hunt's time is over.`);
   // A check that was cut off stays first in line, unless it has had the whole hunt, and would take every later one too.
   if (!isCutOff || tallies.size === 1)
-    for (const check of batch) history.record(historyNameOf(check.name), result.code === 0);
+    for (const [at, check] of job.entries())
+      history.record({ ...check, name: historyNameOf(check.name) }, result.results[at]!, isCutOff ? null : commit);
   tally.seedCount += Number(/^\S+: (\d+) seeds? from /m.exec(result.output)?.[1] ?? (isCutOff ? 0 : 1));
   tally.seconds += result.seconds;
   for (const [index, finding] of findingsOfTurn(result, command, isCutOff).entries()) {
@@ -130,7 +142,7 @@ async function takeTurn(batch: Batch): Promise<void> {
     const facts = [`Found at ${new Date().toISOString()} in ${code}, with Node ${process.version}.`];
     console.log(`FAIL  ${writeFinding(values.output, file, finding, facts)}: ${finding.command}`);
     // A busy machine can cause timeouts, so it helps to know whether the failure repeats.
-    const again = await runInCopy(finding.command, hungSecondsOf(batch));
+    const again = await runInCopy([{ stage: "long", name, command: finding.command }], seed, hungSeconds);
     if (again.timedOut) continue;
     facts.push(again.code === 0 ? "It passed when it was repeated, so timing is involved." : "It failed again.");
     writeFinding(values.output, file, finding, facts);
@@ -138,7 +150,7 @@ async function takeTurn(batch: Batch): Promise<void> {
   share.usedSeconds += process.uptime() - startedSeconds;
   // The copy does not change, so an overdue check needs only one turn.
   if (share === overdueShare || tally.findingCount >= findingsPerCheckMax)
-    share.checks = share.checks.filter((check) => !batch.includes(check));
+    share.checks = share.checks.filter((check) => !job.includes(check));
 }
 
 function report(): void {
@@ -171,7 +183,7 @@ console.log("The copy is ready, and the project may change now.");
 process.prependOnceListener("exit", report);
 const endedMsOf = (name: string): number => history.lastRunOf(historyNameOf(name)).endedMs;
 for (;;) {
-  const batch = nextTurn([overdueShare, freshShare], endedMsOf, leftSeconds());
-  if (batch.length === 0) break;
-  await takeTurn(batch);
+  const job = nextTurn([overdueShare, freshShare], endedMsOf, times, leftSeconds());
+  if (job.length === 0) break;
+  await takeTurn(job);
 }

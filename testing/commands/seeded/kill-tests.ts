@@ -9,12 +9,6 @@ export interface KillTest {
   readonly short: string;
   readonly full: string;
   readonly ciSeed: number;
-  /** About how long the short form takes on two cores. */
-  readonly seconds: number;
-  /** Whether it keeps all cores busy. */
-  readonly isAlone?: boolean;
-  /** Whether it needs the servers of the system tests. It must then run alone, so that it waits for them. */
-  readonly needsServers?: boolean;
 }
 
 export const killTests: readonly KillTest[] = [
@@ -24,7 +18,6 @@ export const killTests: readonly KillTest[] = [
     short: "crash --kills 20",
     full: "crash --kills 200",
     ciSeed: 8231,
-    seconds: 60,
   },
   {
     name: "streams-kills",
@@ -32,7 +25,6 @@ export const killTests: readonly KillTest[] = [
     short: "streams-kills --orders 12000 --instances 2 --partitions 4 --kills 4 --kill-every 0.3 --minutes 5",
     full: "streams-kills",
     ciSeed: 1,
-    seconds: 60,
   },
   {
     name: "sql-kills",
@@ -40,7 +32,6 @@ export const killTests: readonly KillTest[] = [
     short: "sql-kills --faults 4 --minutes 5",
     full: "sql-kills",
     ciSeed: 1,
-    seconds: 60,
   },
   {
     name: "query-faults",
@@ -48,7 +39,6 @@ export const killTests: readonly KillTest[] = [
     short: "query-faults --seeds 3",
     full: "query-faults --seeds 120",
     ciSeed: 1,
-    seconds: 45,
   },
   {
     name: "budgets",
@@ -56,7 +46,6 @@ export const killTests: readonly KillTest[] = [
     short: "budgets --seeds 9",
     full: "budgets --seeds 460",
     ciSeed: 18,
-    seconds: 35,
   },
   {
     name: "exactly-once",
@@ -64,7 +53,6 @@ export const killTests: readonly KillTest[] = [
     short: "exactly-once --records 20000 --kills 3 --kill-every 1 --messages 20 --minutes 5",
     full: "exactly-once",
     ciSeed: 1,
-    seconds: 30,
   },
   {
     name: "chaos",
@@ -72,8 +60,6 @@ export const killTests: readonly KillTest[] = [
     short: "chaos --minutes 1",
     full: "chaos --minutes 20",
     ciSeed: 1,
-    seconds: 90,
-    isAlone: true,
   },
   {
     name: "chaos-bucket",
@@ -81,8 +67,6 @@ export const killTests: readonly KillTest[] = [
     short: "chaos --bucket --minutes 1",
     full: "chaos --bucket --minutes 20",
     ciSeed: 1,
-    seconds: 100,
-    isAlone: true,
   },
   {
     name: "migrations",
@@ -92,9 +76,6 @@ export const killTests: readonly KillTest[] = [
     short: "migrations --seeds 4",
     full: "migrations --seeds 200 --search",
     ciSeed: 3,
-    seconds: 45,
-    isAlone: true,
-    needsServers: true,
   },
   {
     name: "world",
@@ -102,9 +83,6 @@ export const killTests: readonly KillTest[] = [
     short: "world --events days,crash",
     full: "world --long --events days,tear,abort,freeze,grow,lose,password",
     ciSeed: 1,
-    seconds: 80,
-    isAlone: true,
-    needsServers: true,
   },
   {
     name: "world-switches",
@@ -112,9 +90,6 @@ export const killTests: readonly KillTest[] = [
     short: "world --events return,reclaim",
     full: "world --long --events switch,return,force,reclaim",
     ciSeed: 2,
-    seconds: 270,
-    isAlone: true,
-    needsServers: true,
   },
   {
     name: "world-restores",
@@ -122,8 +97,5 @@ export const killTests: readonly KillTest[] = [
     short: "world --events rebuild,rewind,rehearse,wipe,takeover",
     full: "world --long --events rebuild,rewind,rehearse,wipe,takeover",
     ciSeed: 2,
-    seconds: 330,
-    isAlone: true,
-    needsServers: true,
   },
 ];

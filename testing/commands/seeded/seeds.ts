@@ -20,3 +20,9 @@ const stride = 1_000_003;
 export function itemOfSeed<Item>(items: readonly Item[], seed: number): Item {
   return items[((seed % items.length) * stride) % items.length]!;
 }
+
+/** Returns the items in an order that the seed decides, and in which each is as likely to come first as any other. */
+export function shuffled<Item extends { readonly name: string }>(items: readonly Item[], seed: number): Item[] {
+  const lots = new Map(items.map((item) => [item, seedOf(`${seed} ${item.name}`)]));
+  return items.toSorted((one, other) => lots.get(one)! - lots.get(other)!);
+}

@@ -9,14 +9,14 @@ import { importersByFile } from "../../commands/ci/import-graph.ts";
 import { allLongRuns, longRuns } from "../../commands/ci/long-runs.ts";
 import { outcomeOf } from "../../commands/ci/outcome.ts";
 import { furtherSlices, slices } from "../../commands/ci/slices.ts";
+import { stageNames } from "../../commands/ci/steps.ts";
 import { foldersBySuite } from "../../commands/ci/system-suites.ts";
-import { stageNames } from "../../commands/ci/whole-run.ts";
 import { consoleParts } from "../../commands/compat/console/run.ts";
 import { projectDir } from "../../commands/compat/runner/cache.ts";
 import { reportText } from "../../commands/compat/runner/report.ts";
 import { defaultNames, namesOnlyByName, sets } from "../../commands/compat/runs.ts";
 import { filesBelow } from "../../support/project-files.ts";
-import { longestFiles } from "../../support/test-order.ts";
+import { recordedTimes } from "../../support/recorded-times.ts";
 import { unlistedSkips } from "../../support/test-reporter.ts";
 
 /** Runs the real Vitest with our reporter on one test file, as CI does. */
@@ -67,14 +67,15 @@ test("the table of compat is counted, and a step without totals is one case", ()
 
 test("the long runs and the suites name folders that exist", () => {
   const folders = [
-    ...[...allLongRuns, ...allChecks([], true)].flatMap((run) => run.folders),
+    ...[...allLongRuns, ...allChecks([], true)].flatMap(({ folders = [], sources = [] }) => [...folders, ...sources]),
     ...Object.values(foldersBySuite).flat(),
   ];
   expect(folders.filter((folder) => !existsSync(join(projectDir, folder)))).toEqual([]);
 });
 
-test("the files that start first exist", () => {
-  expect(Object.keys(longestFiles).filter((file) => !existsSync(join(projectDir, file)))).toEqual([]);
+test("the recorded times are those of checks that exist", () => {
+  const names = ["installation", ...allChecks(filesBelow("."), true).map(({ name }) => name)];
+  expect([...recordedTimes().keys()].filter((name) => !names.includes(name))).toEqual([]);
 });
 
 test("every run of compat belongs to a long run", () => {

@@ -9,7 +9,6 @@ import { exampleNames, exampleProperties, programNames, runExample } from "../..
 import { exampleServers } from "../../commands/examples/servers.ts";
 import { SearchDouble } from "../../support/connect/search-double.ts";
 import { installMsMax } from "../../support/installed-packages.ts";
-import { rotated } from "../../support/rotation.ts";
 import { installed, typeErrors } from "../../support/user-programs.ts";
 
 let broker: RunningBroker;
@@ -28,13 +27,7 @@ test("the programs compile", { timeout: 600_000 }, async () => {
   expect(await typeErrors(await examplesProject(), files, ...flags)).toEqual([]);
 });
 
-const names = rotated("the examples", exampleNames, {
-  turns: 3,
-  nameOf: String,
-  isNeeded: (name, changedFiles) => changedFiles.some((file) => file.startsWith(`examples/${name}`)),
-});
-
-test.each(names)("%s", { timeout: 600_000 }, async (name) => {
+test.each(exampleNames)("%s", { timeout: 600_000 }, async (name) => {
   await using servers = (await exampleServers[name]?.start(SearchDouble.start)) ?? null;
   for (const run of ["first", "second"]) {
     const { expected, printed } = await runExample(name, broker.bootstrap, servers?.env);

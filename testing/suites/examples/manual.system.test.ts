@@ -15,7 +15,6 @@ import { projectDir } from "../../commands/compat/runner/cache.ts";
 import { mustRun } from "../../commands/compat/runner/process.ts";
 import { keepsOldRecords } from "../../support/eager-housekeeping.ts";
 import { developerProject, installMsMax } from "../../support/installed-packages.ts";
-import { rotated } from "../../support/rotation.ts";
 import { installed, printedBy, typeErrors, withoutTypes, writeInto } from "../../support/user-programs.ts";
 
 /** Where `blum start --with registry` listens. The programs of the manual connect to these addresses. */
@@ -159,14 +158,8 @@ test("programs and fragments compile", { timeout: 600_000 }, async () => {
 });
 
 const runnable = programs.filter((one) => !isTestFile(one));
-const pagesToRun = rotated("the programs of these pages", [...new Set(runnable.map(({ page }) => page))], {
-  turns: 3,
-  nameOf: String,
-  isNeeded: (page, changedFiles) => changedFiles.includes(page),
-});
-const programsToRun = runnable.filter(({ page }) => pagesToRun.includes(page));
 
-test.each(programsToRun)("$name", { timeout: 90_000 }, async ({ code, file, output }) => {
+test.each(runnable)("$name", { timeout: 90_000 }, async ({ code, file, output }) => {
   const text = code.replaceAll(startedBroker, broker.bootstrap).replaceAll(startedRegistry, registry.url);
   writeInto(project, { [`${file}.mjs`]: withoutTypes(text) });
   // By default, streams applications keep their state in the folder for temporary files.

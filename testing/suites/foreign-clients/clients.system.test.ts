@@ -7,14 +7,8 @@ import { clients } from "../../commands/compat/runner/clients.ts";
 import { runParts } from "../../commands/compat/runner/parts.ts";
 import type { ClientReport } from "../../commands/compat/runner/report.ts";
 import { partsOf } from "../../commands/compat/runs.ts";
-import { rotated } from "../../support/rotation.ts";
 
-const allNames = clients.map(({ name }) => name);
-const names = rotated("the foreign clients", allNames, {
-  turns: 5,
-  nameOf: String,
-  isNeeded: (name) => name === "java" || name === "librdkafka",
-});
+const names = clients.map(({ name }) => name);
 let reports: readonly ClientReport[];
 
 beforeAll(async () => {

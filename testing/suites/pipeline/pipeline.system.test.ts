@@ -18,7 +18,6 @@ import {
 } from "../../commands/compat/connect/databases.ts";
 import { openPage, startBrowser } from "../../support/console/browser.ts";
 import { installedProject, installMsMax } from "../../support/installed-packages.ts";
-import { rotated } from "../../support/rotation.ts";
 import {
   type Ending,
   isAlive,
@@ -285,5 +284,4 @@ const cases = [
   { name: "--brokers 3", run: onThreeBrokers },
   { name: "--secure, as a user with few rights", run: withFewRights },
 ];
-for (const { name, run } of rotated("the pipeline", cases, { turns: 3, nameOf: (each) => `"${each.name}"` }))
-  test(name, { timeout: testMsMax }, run);
+for (const { name, run } of cases) test(name, { timeout: testMsMax }, run);

@@ -3,7 +3,6 @@
 // With BLUMFELD_SUBJECT=kafka and `-t "by (password|certificate)"`, the cluster is Apache Kafka.
 
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { rotated } from "../../support/rotation.ts";
 import { passwordOf } from "../../support/service/secured-cluster.ts";
 import { secrets, who } from "./actors.ts";
 import { runBroadGrants } from "./broad-grants.ts";
@@ -34,10 +33,7 @@ const tables: Record<ServiceName, (world: World) => Promise<Table>> = {
 let totalCells = 0;
 afterAll(() => void process.stdout.write(`the matrix of permissions has ${totalCells} cells\n`));
 
-const logins = rotated("the logins of the matrix of rights", ["password", "bearer token", "certificate"] as const, {
-  turns: 3,
-  nameOf: String,
-});
+const logins = ["password", "bearer token", "certificate"] as const;
 
 describe.each(logins)("by %s", (login) => {
   let world: World;

@@ -4,7 +4,6 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { SearchDouble } from "../../support/connect/search-double.ts";
 import { installMsMax } from "../../support/installed-packages.ts";
-import { rotated } from "../../support/rotation.ts";
 import { SecureStart } from "../../support/service/secure-start.ts";
 import { installDuckDb, startDatabase } from "../tutorials/other-servers.ts";
 import { Reader, tutorialText } from "../tutorials/reader.ts";
@@ -59,7 +58,7 @@ function pageFor(tutorial: Tutorial, team: string): string {
     .replace(/^GROUP +TYPE.*\n(\w+) .*$/m, "GROUP…$1…Empty…");
 }
 
-const tutorials = rotated("the tutorials of two teams", Object.keys(names) as Tutorial[], { turns: 5, nameOf: String });
+const tutorials = Object.keys(names) as Tutorial[];
 
 test.each(tutorials)("%s", slow, async (tutorial) => {
   const followed = teams.map(async ({ member, name, servers }) => {

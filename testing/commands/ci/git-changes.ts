@@ -29,7 +29,7 @@ export async function committedChanges(): Promise<string[]> {
 }
 
 const passedFile = async (): Promise<string> => resolve(projectDir, await git("rev-parse", "--git-path", "ci-passed"));
-const isClean = async (): Promise<boolean> => (await git("status", "--porcelain")) === "";
+const isClean = async (): Promise<boolean> => (await git("--no-optional-locks", "status", "--porcelain")) === "";
 
 /** Remembers that the current commit has passed, unless the run has tested uncommitted changes instead. */
 export async function rememberPassed(commit: string): Promise<void> {
@@ -51,4 +51,15 @@ export async function ownChanges(): Promise<{ base: string; files: string[] }> {
   const changed = await git("diff", "--name-only", "--no-renames", base);
   const added = await git("ls-files", "--others", "--exclude-standard");
   return { base: await git("rev-parse", "--short", base), files: linesOf(`${changed}\n${added}`) };
+}
+
+/** The commit that the working tree equals, or null if it has changes. */
+export async function cleanCommit(): Promise<string | null> {
+  return (await isClean()) ? git("rev-parse", "HEAD") : null;
+}
+
+/** The files in which the last commit differs from another, or null if this clone does not have that one. */
+export async function filesChangedSince(commit: string): Promise<string[] | null> {
+  if (!(await succeeds("cat-file", "-e", `${commit}^{commit}`))) return null;
+  return linesOf(await git("diff", "--name-only", "--no-renames", commit, "HEAD"));
 }

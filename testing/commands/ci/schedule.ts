@@ -1,0 +1,69 @@
+// Decides by the measured times which checks start next, and when one has hung.
+import type { CheckTime } from "../../support/recorded-times.ts";
+import type { Check } from "./steps.ts";
+
+/** What one process runs: one check, or several files of system tests, which share the loaded modules. */
+export type Job = readonly Check[];
+export type Times = ReadonlyMap<string, CheckTime>;
+
+const systemJobSecondsMax = 180;
+/** The times of a check that was never measured. */
+const newFileTime = { seconds: 15, cpuSeconds: 12 };
+const newCheckTime = { seconds: 240, cpuSeconds: 190 };
+/** A check that mostly waits still needs a core in bursts, and its timeouts assume that it gets one. */
+const loadMin = 0.6;
+/** The loads are averages, so some more work is needed to keep the cores busy. */
+const loadPerCore = 1.1;
+
+function timeOf({ name, stage }: Check, times: Times): CheckTime {
+  return times.get(name) ?? (stage === "system" ? newFileTime : newCheckTime);
+}
+
+export function sumOf(checks: readonly Check[], times: Times, key: keyof CheckTime = "seconds"): number {
+  return checks.reduce((sum, check) => sum + timeOf(check, times)[key], 0);
+}
+
+/** A job that runs for longer has hung. The margin is for downloads on a new machine. */
+export function hungSecondsOf(job: Job, times: Times): number {
+  return job.every(({ name }) => times.has(name)) ? 600 + 3 * sumOf(job, times) : 2400;
+}
+
+/** A job that is cut off fails its run. So it starts only if so much time is left. */
+export function reservedSecondsOf(job: Job, times: Times): number {
+  const margin = job[0]!.stage === "system" || job[0]!.stage === "seeded" ? 90 : 180;
+  return margin + 2 * sumOf(job, times);
+}
+
+/** The first of the waiting checks that fits, with further files if it is a system test. It is empty if none fits. */
+export function nextJob(waiting: readonly Check[], times: Times, fits: (job: Job) => boolean): Job {
+  const first = waiting.find((check) => fits([check]));
+  if (first === undefined) return [];
+  const job = [first];
+  if (first.stage !== "system") return job;
+  for (const file of waiting.filter((check) => check.stage === "system" && check !== first && fits([check]))) {
+    const longer = [...job, file];
+    if (sumOf(longer, times) > systemJobSecondsMax || !fits(longer)) break;
+    job.push(file);
+  }
+  return job;
+}
+
+export function canStart(job: Job, running: readonly Job[], times: Times, coreCount: number): boolean {
+  if (running.length === 0) return true;
+  if ([job, ...running].flat().some(({ isAlone }) => isAlone === true)) return false;
+  const loads = running.map((each) => sumOf(each, times, "cpuSeconds") / Math.max(1, sumOf(each, times)));
+  return loads.reduce((sum, load) => sum + Math.max(loadMin, load), 0) < loadPerCore * coreCount;
+}
+
+/**
+ * The order in which a whole list ends soonest. The cores drain before a check that runs alone, so these come early,
+ * and the short jobs come last. Short files of system tests stay beside their neighbours, which load the same modules.
+ */
+export function longestFirst(checks: readonly Check[], times: Times): Check[] {
+  const rankOf = (check: Check): number => {
+    if (check.isInEveryRun === true) return Number.MAX_SAFE_INTEGER;
+    if (check.isAlone === true) return Number.MAX_SAFE_INTEGER - 1;
+    return Math.max(sumOf([check], times), check.stage === "system" ? systemJobSecondsMax : 0);
+  };
+  return checks.toSorted((one, other) => rankOf(other) - rankOf(one));
+}
