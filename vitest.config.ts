@@ -9,6 +9,7 @@ import { briefRunFlags, optimizerFlags } from "./testing/support/brief-runs.ts";
 import { BundledTests } from "./testing/support/bundled-tests.ts";
 import { plainExports } from "./testing/support/plain-exports.ts";
 import { plainImports } from "./testing/support/plain-imports.ts";
+import { quickApart, quickSettings } from "./testing/support/quick-tier.ts";
 import { LongestFirst } from "./testing/support/test-order.ts";
 import { TestReporter } from "./testing/support/test-reporter.ts";
 
@@ -20,25 +21,8 @@ const quick = [`{core,host,broker,client,platform,apps,testing,tools,examples}/$
 const notQuick = [...excluded, ...long, ...system];
 
 /**
- * Loading a test file's modules takes as long as its tests, so files share processes. These need one of their own: they
- * measure its memory, replace a module, a method or the clock, or make Vitest load all modules again.
- */
-const apart = [
-  "apps/cli/commands/fixture.test.ts",
-  "apps/console/page/lib/first-answers.test.ts",
-  "apps/console/page/records/reader.test.ts",
-  "apps/server/no-native.test.ts",
-  "apps/server/schema-validation/shared-records.test.ts",
-  "broker/metadata/bootstrap-snapshot.test.ts",
-  "host/disk/file-lock.test.ts",
-  "host/disk/lock-liveness.test.ts",
-  "host/disk/private-files.test.ts",
-  "host/process/watch-restart.test.ts",
-  "client/share/acquired-records.test.ts",
-];
-/**
- * The same for the system tests. The hostile suite measures the CPU time and the memory of its process, so V8 keeps its
- * defaults here.
+ * The system tests that need a process of their own. The hostile suite measures the CPU time and the memory of its
+ * process, so V8 keeps its defaults here.
  */
 const systemApart = [
   "apps/server/delayed-delivery.system.test.ts",
@@ -57,7 +41,7 @@ const systemApart = [
 /** Many tests wait for timers and sockets, so there are more workers than cores. With still more, some time out. */
 const usualWorkers = Math.min(availableParallelism() + 2, 12);
 /** A project's own number would override the command line's. */
-const maxWorkers = Number(/--max-?workers[= ](\d+)(?!\S)/i.exec(process.argv.join(" "))?.[1] ?? usualWorkers);
+const givenWorkers = /--max-?workers[= ](\d+)(?!\S)/i.exec(process.argv.join(" "))?.[1];
 /** Some system tests take 45 s on a quiet machine. */
 const systemTimeouts = { testTimeout: 240_000, hookTimeout: 240_000 };
 const resultsFile = process.env.BLUMFELD_TEST_RESULTS;
@@ -88,16 +72,15 @@ const execArgv = [...briefRunFlags, "--disable-warning=KafkaClientWarning"];
 
 // The two projects of a tier have one `groupOrder`, so that no worker waits for the end of the first.
 const quickTier = {
-  maxWorkers,
-  // The tests' buffers count as growth of the small heap, so V8 would collect all garbage every few seconds.
-  execArgv: [...execArgv, "--heap-growing-percent=200", "--min-semi-space-size=16"],
+  ...quickSettings,
+  maxWorkers: Number(givenWorkers ?? quickSettings.maxWorkers),
   sequence: { groupOrder: 0 },
 };
-const systemTier = { maxWorkers, sequence: { groupOrder: 1 }, ...systemTimeouts };
+const systemTier = { maxWorkers: Number(givenWorkers ?? usualWorkers), sequence: { groupOrder: 1 }, ...systemTimeouts };
 const longTier = { name: "long", include: long, exclude: excluded, sequence: { groupOrder: 2 } };
 const projects = [
-  { name: "quick-apart", include: apart, exclude: notQuick, ...quickTier },
-  { name: "quick-together", include: quick, exclude: [...notQuick, ...apart], isolate: false, ...quickTier },
+  { name: "quick-apart", include: quickApart, exclude: notQuick, ...quickTier },
+  { name: "quick-together", include: quick, exclude: [...notQuick, ...quickApart], isolate: false, ...quickTier },
   { name: "system-apart", include: systemApart, exclude: excluded, ...systemTier },
   {
     name: "system-together",

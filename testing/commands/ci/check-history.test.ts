@@ -1,18 +1,38 @@
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
 import { CheckHistory } from "./check-history.ts";
 
-test("another clone sees when a check last ran and where it last passed, and an empty file counts as no run", () => {
+const check = { name: "a/b.ts", stage: "system", command: "run b" } as const;
+const time = { seconds: 5, cpuSeconds: 3 };
+const good = { ...time, passed: 4, failed: 0 };
+const bad = { seconds: 1, cpuSeconds: 1, passed: 3, failed: 1 };
+const pass = { commit: "first", command: "run b", caseCount: 4 };
+let folder: string;
+let history: CheckHistory;
+
+beforeEach(() => {
   const root = mkdtempSync(join(tmpdir(), "blumfeld-history-"));
-  onTestFinished(() => rmSync(root, { recursive: true }));
-  const folder = join(root, "cache", "checks");
-  new CheckHistory("first", folder, () => 10).record("a/b.ts", true);
-  new CheckHistory("second", folder, () => 20).record("a/b.ts", false);
-  const history = new CheckHistory("third", folder);
-  expect(history.lastRunOf("a/b.ts")).toEqual({ endedMs: 20, passedCommit: "first" });
-  expect(history.lastRunOf("other")).toEqual({ endedMs: 0, passedCommit: null });
+  folder = join(root, "cache", "checks");
+  new CheckHistory(folder, () => 10).record(check, good, "first");
+  history = new CheckHistory(folder, () => 20);
+  return () => rmSync(root, { recursive: true });
+});
+
+test("another clone sees when a check last ran and where it passed, and an empty file counts as no run", () => {
+  expect(history.lastRunOf(check.name)).toEqual({ endedMs: 10, pass, time });
+  expect([...history.timesOf([check, { ...check, name: "other" }])]).toEqual([[check.name, time]]);
   writeFileSync(join(folder, readdirSync(folder)[0]!), "");
-  expect(history.lastRunOf("a/b.ts").endedMs).toBe(0);
+  expect(history.lastRunOf(check.name)).toEqual({ endedMs: 0 });
+});
+
+test("a failure voids the earlier pass, but not its time", () => {
+  history.record(check, bad, "second");
+  expect(history.lastRunOf(check.name)).toEqual({ endedMs: 20, time });
+});
+
+test.each([good, bad])("a run on uncommitted changes leaves the pass as it is", (result) => {
+  history.record(check, result, null);
+  expect(history.lastRunOf(check.name).pass).toEqual(pass);
 });

@@ -4,6 +4,7 @@ import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import * as current from "@blumfeld/client";
+import { bundled } from "../../support/bundle-cache.ts";
 import { projectDir } from "../compat/runner/cache.ts";
 import { differencesOf } from "./differences.ts";
 import { fillGroups, fillSettings } from "./fill-groups.ts";
@@ -24,7 +25,8 @@ const deliveryMs = 5000;
 
 /** Starts nodes with this build, fills them, and returns what the same build reads back. */
 async function fill(nodes: ReleasedNodes, build: string, isLasting: boolean): Promise<string[]> {
-  const client = (await import(pathToFileURL(join(build, "client", "index.ts")).href)) as typeof current;
+  const [bundle] = (await bundled(build, [join(build, "client", "index.ts")])).values();
+  const client = (await import(pathToFileURL(bundle!).href)) as typeof current;
   const { bootstrapServers, loginServers } = nodes;
   await nodes.format(build);
   await nodes.start(build);
