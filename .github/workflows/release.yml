@@ -1,5 +1,5 @@
 # Builds and tests each executable on its own system, with the official Node.js, and then makes the files of a release
-# from them. They become an artifact of the run; nothing is published.
+# from them. They become an artifact of the run; nothing is published. Both lists of checks must have passed.
 name: Release
 on:
   push:
@@ -13,6 +13,11 @@ defaults:
   run:
     shell: bash
 jobs:
+  checks:
+    uses: ./.github/workflows/run.yml
+    with:
+      arguments: all --release
+      minutes: 360
   executable:
     strategy:
       fail-fast: false
@@ -44,7 +49,7 @@ jobs:
           path: dist/executables
           if-no-files-found: error
   release:
-    needs: executable
+    needs: [checks, executable]
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:

@@ -1,5 +1,5 @@
 // npm run release: makes a version and its files. It commits, tags, pushes and publishes nothing.
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import * as fs from "node:fs";
 import { join, resolve } from "node:path";
@@ -42,6 +42,13 @@ function prepare(version: string): string {
   return `The version is now ${version}. Edit its notes in CHANGELOG.md, run npm run format, commit, and run npm run release.\n`;
 }
 
+function checksNote(): string {
+  const args = ["--import", "tsx", "testing/commands/ci/main.ts", "all", "--release", "--status"];
+  return spawnSync(process.execPath, args, { cwd: root, stdio: "ignore" }).status === 0
+    ? "This commit has passed .ci/run all --release."
+    : "Do not distribute them until this commit has passed .ci/run all --release. It has not on this machine.";
+}
+
 function build(flags: ReleaseFlags, acceptedAdvisories: readonly string[]): string {
   const version = versionIn(root);
   const notes = sectionOf(changelog(), version);
@@ -72,7 +79,13 @@ function build(flags: ReleaseFlags, acceptedAdvisories: readonly string[]): stri
     .map((file) => `${sumOf(file)}  ${file}\n`)
     .join("");
   fs.writeFileSync(join(target, "SHA256SUMS"), sums);
-  return [`${sums}These files are in ${target}. Nothing was published.`, ...plan.omissions, audit, ""].join("\n");
+  return [
+    `${sums}These files are in ${target}. Nothing was published.`,
+    checksNote(),
+    ...plan.omissions,
+    audit,
+    "",
+  ].join("\n");
 }
 
 try {

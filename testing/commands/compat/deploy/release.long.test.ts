@@ -15,7 +15,10 @@ test("a release has one version everywhere, notes and checksums", { timeout: 1_8
   await expect(shell("npm run -s release -- 0.0.1")).rejects.toThrow("is not above the current version");
   await shell("npm run -s release -- 99.1.0");
   await expect(shell("npm run -s release")).rejects.toThrow("the working tree has changes");
-  await shell("git add -A; git -c user.name=test -c user.email=test@localhost commit -qm Release; npm run -s release");
+  const printed = await shell(
+    "git add -A; git -c user.name=test -c user.email=test@localhost commit -qm Release; npm run -s release",
+  );
+  expect(printed).toContain("Do not distribute them until");
   const folder = join(cwd, "dist/release/99.1.0");
   expect(readdirSync(folder).filter((name) => !name.includes("99.1.0"))).toEqual(["NOTES.md", "SHA256SUMS"]);
   expect(readFileSync(join(folder, "NOTES.md"), "utf8")).toMatch(/^## 99\.1\.0\n/);
