@@ -4,6 +4,7 @@ import type { Admin, GroupDescription } from "@blumfeld/client";
 import { isCheckpointCommit } from "@blumfeld/core/model";
 import type { Place } from "../groups/offsets.ts";
 import { sumOf } from "./heat.ts";
+import { oldSinkGroups } from "./old-sink-groups.ts";
 import { briefly, nameOf, offsetsByName } from "./sampling.ts";
 import type { NextRecord, WaitingTimes } from "./waiting-times.ts";
 
@@ -56,11 +57,13 @@ export async function sampleGroups(
   described: readonly GroupDescription[] = [],
 ): Promise<GroupSample[]> {
   const membersOf = new Map(described.map(({ groupId, members }) => [groupId, members]));
-  const found = (await admin.listOffsetsOfGroups(groups, briefly)).map(({ error, groupId, offsets }) => {
+  const listed = await admin.listOffsetsOfGroups(groups, briefly);
+  const ofOldSinks = await oldSinkGroups(admin, listed);
+  const found = listed.map(({ error, groupId, offsets }) => {
     const assigned = (membersOf.get(groupId) ?? []).flatMap(({ assignment }) => assignment);
     const all = [
       ...assigned.map((place) => ({ ...place, offset: -1 })),
-      ...offsets.filter((commit) => commit.offset >= 0 && !isCheckpointCommit(commit)),
+      ...offsets.filter((commit) => commit.offset >= 0 && !isCheckpointCommit(commit) && !ofOldSinks.has(groupId)),
     ];
     return { error, groupId, offsets: [...new Map(all.map((one) => [nameOf(one), one])).values()] };
   });
