@@ -24,8 +24,7 @@ import {
  */
 export class FileTurns {
   private readPace: ReadPace | null = null;
-  /** To bring bytes of a file into the page cache, the thread pool reads them into this memory. Nobody uses the content, so all reads share the same memory. */
-  readonly scratch = Buffer.allocUnsafeSlow(filePieceBytes);
+  private scratchMemory: Buffer | null = null;
   private waiting: FileSender[] = [];
   private isScheduled = false;
 
@@ -33,6 +32,15 @@ export class FileTurns {
   get pace(): ReadPace {
     this.readPace ??= new ReadPace(systemTimers, systemDeviceBlocks());
     return this.readPace;
+  }
+
+  /**
+   * To bring bytes of a file into the page cache, the thread pool reads them into this memory. Nobody uses the content,
+   * so all reads share it. A client never needs it.
+   */
+  get scratch(): Buffer {
+    this.scratchMemory ??= Buffer.allocUnsafeSlow(filePieceBytes);
+    return this.scratchMemory;
   }
 
   join(sender: FileSender): void {

@@ -5,11 +5,8 @@ import { markerOf } from "../base/index.ts";
 import { batchAt } from "../test-support/batches.ts";
 import { type Fakes, outage, withFakes } from "../test-support/fake-cluster.ts";
 import { intercept } from "../test-support/programs.ts";
-import { useSmallReadMemory } from "../test-support/read-memory.ts";
 import { asCommit, batchOf, WrittenBackup, withFlippedBit } from "../test-support/written-backup.ts";
 import { copyRecords, finishLogs, type RestoredLog } from "./copy-records.ts";
-
-useSmallReadMemory();
 
 async function restoring(
   { target }: Fakes,

@@ -18,7 +18,7 @@ import {
 import { type Cluster, CopyFailure, fillerBatch, turnIntoAbort } from "../base/index.ts";
 import { type Append, appendAll, appendCopies, contiguousBuffers } from "../copy/index.ts";
 import { type BackupStore, DamagedFile } from "../stores/store.ts";
-import { reusedBytes } from "./file-check.ts";
+import { reusedBytesFor } from "./file-check.ts";
 import type { PlannedFile } from "./history.ts";
 import type { PlannedPartition, RestorePlan } from "./plan.ts";
 import type { RestoreOptions } from "./restore.ts";
@@ -50,6 +50,7 @@ export async function copyRecords(
     if (!acceptsLoss) throw damage;
     damages.push(damage.message);
   };
+  const reusedBytes = reusedBytesFor(files);
   const spareMemory: Buffer[] = [];
   /** The plan has not read the headers of old files. They show which files need not be read. */
   const look = async ({ bytes, isUnread, sequence }: PlannedFile) => {

@@ -1,12 +1,9 @@
 import { mebibyte } from "@blumfeld/core/base";
 import { expect, test } from "vitest";
 import { failAtDamage } from "../backup/index.ts";
-import { useSmallReadMemory } from "../test-support/read-memory.ts";
 import { batchOf, WrittenBackup, withFlippedBit } from "../test-support/written-backup.ts";
 import { checkedFiles } from "./file-check.ts";
 import { type PlannedFile, readHistory } from "./history.ts";
-
-useSmallReadMemory();
 
 test("files before the history are listed, and beyond the bound they are read only on request or suspicion", async () => {
   const backup = new WrittenBackup();

@@ -21,7 +21,14 @@ const checkedBytesMax = 256 * mebibyte;
 const checkedFilesMax = 1024;
 const filesAhead = 2;
 /** Room for a file of the usual size. New memory for each file would keep the garbage collector busy. */
-export const reusedBytes = 16 * mebibyte;
+const reusedBytesMax = 16 * mebibyte;
+
+/** The size of the buffers into which these files are read. A store allocates its own for a file that does not fit. */
+export function reusedBytesFor(files: readonly PlannedFile[]): number {
+  const largest = files.reduce((most, { bytes }) => Math.max(most, bytes), 0);
+  // An encrypted file is somewhat larger than its content.
+  return Math.min(reusedBytesMax, 2 * largest);
+}
 
 /** Checks and returns the files with the records of a plan. Those in `scanned` have been read already. */
 export async function checkedFiles(
@@ -106,6 +113,7 @@ export async function readFiles(
   files: readonly PlannedFile[],
   { isNeeded, onBatches, onDamage, onProgress, topics }: FileReading,
 ): Promise<void> {
+  const reusedBytes = reusedBytesFor(files);
   const spareMemory: Buffer[] = [];
   const read = async (file: PlannedFile) => {
     const memory = spareMemory.pop() ?? Buffer.allocUnsafeSlow(reusedBytes);

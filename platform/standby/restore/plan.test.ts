@@ -2,7 +2,6 @@
 import { mebibyte } from "@blumfeld/core/base";
 import { expect, test, vi } from "vitest";
 import { aclOf } from "../inventory/test-support/steps.ts";
-import { useSmallReadMemory } from "../test-support/read-memory.ts";
 import {
   asCommit,
   batchOf,
@@ -14,8 +13,6 @@ import {
 import { TableCopier } from "../warehouse/table-copier.ts";
 import { boundedFiles } from "./file-check.ts";
 import { inexactRemark } from "./transaction-cut.ts";
-
-useSmallReadMemory();
 
 /** Checkpoints at 1 s and 9 s. The first has offset 0, and the second has these batches. */
 async function twoRuns(policy: string, ...batches: Buffer[]): Promise<WrittenBackup> {

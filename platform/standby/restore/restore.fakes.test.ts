@@ -4,12 +4,9 @@ import { itemKey } from "../inventory/kind.ts";
 import { aclOf, problemLines } from "../inventory/test-support/steps.ts";
 import { readState, restoreOwner, StateWriter } from "../state/index.ts";
 import { type Fakes, refusal, startMs, withFakes } from "../test-support/fake-cluster.ts";
-import { useSmallReadMemory } from "../test-support/read-memory.ts";
 import { batchOf, inTransaction, WrittenBackup, withFlippedBit } from "../test-support/written-backup.ts";
 import { damageProblem, type RestorePlan } from "./plan.ts";
 import { interruptedRestores, restore, restoreTargets } from "./restore.ts";
-
-useSmallReadMemory();
 
 async function carryOut({ target }: Fakes, backup: WrittenBackup, more: Partial<RestorePlan> = {}, suffix = "") {
   const plan = { ...(await backup.plan()), ...more };
