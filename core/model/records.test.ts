@@ -1,4 +1,5 @@
 // Compares the builder and the cursor with a simple, slow model of the format (bigint, one array of bytes), on arbitrary records and damaged bytes.
+import { codePoint } from "@blumfeld/testing/support/code-points.ts";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
@@ -114,7 +115,7 @@ const timestamp = fc.oneof(
   fc.constant(-1),
   fc.integer({ min: -(2 ** 51), max: 2 ** 51 }),
 );
-const header = fc.record({ key: fc.string({ unit: "binary", maxLength: 50 }), value: optionalBytes });
+const header = fc.record({ key: fc.string({ unit: codePoint, maxLength: 50 }), value: optionalBytes });
 const gap = fc.oneof(fc.constant(0), fc.nat(1_000_000));
 const records = fc.array(
   fc.record({ timestamp, gap, key: optionalBytes, value: optionalBytes, headers: fc.array(header, { maxLength: 3 }) }),
@@ -228,7 +229,7 @@ describe("against the model", () => {
 
   test("text is written as its UTF-8", () => {
     const text = fc.oneof(
-      fc.string({ unit: "binary" }),
+      fc.string({ unit: codePoint }),
       fc.string({ minLength: 30, maxLength: 60 }),
       fc.constant("é".repeat(50)),
     );

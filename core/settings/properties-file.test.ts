@@ -1,5 +1,6 @@
 // Compares the parser with java.util.Properties on the same file, and checks that the parser can read the files that this project writes.
 import { readFileSync } from "node:fs";
+import { codePoint } from "@blumfeld/testing/support/code-points.ts";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { formatProperties, parseProperties } from "./properties-file.ts";
@@ -32,7 +33,7 @@ test("lines are counted from one, comments and continuations included", () => {
 
 test("what is written is read again", () => {
   fc.assert(
-    fc.property(fc.array(fc.tuple(fc.string({ unit: "binary" }), fc.string({ unit: "binary" }))), (pairs) => {
+    fc.property(fc.array(fc.tuple(fc.string({ unit: codePoint }), fc.string({ unit: codePoint }))), (pairs) => {
       const read = parseProperties(formatProperties(pairs)).map(({ name, value }) => [name, value]);
       expect(read).toEqual(pairs);
     }),

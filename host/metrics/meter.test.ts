@@ -1,4 +1,5 @@
 // Checks the rendered text against the grammar of Prometheus's exposition format, and the buckets and sums of histograms.
+import { codePoint } from "@blumfeld/testing/support/code-points.ts";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { MetricRegistry, metricSeriesCountMax } from "./meter.ts";
@@ -8,7 +9,7 @@ const sample =
 
 test("every line is a comment or a sample, whatever the labels hold", () => {
   fc.assert(
-    fc.property(fc.string({ unit: "binary" }), fc.double(), (label, value) => {
+    fc.property(fc.string({ unit: codePoint }), fc.double(), (label, value) => {
       const registry = new MetricRegistry();
       registry.counter("requests_total", "Requests.", { client: label }).add(Math.abs(value) || 0);
       registry.gauge("size", "A size.", () => value);

@@ -1,4 +1,5 @@
 // Tests that a row's checksum depends on its cells, and not on the form in which they are written.
+import { codePoint } from "@blumfeld/testing/support/code-points.ts";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import type { Cell, CellWriter } from "../api/comparison.ts";
@@ -49,7 +50,7 @@ test("every byte of a cell counts", () => {
 });
 
 test("a cell has the checksum of its bytes", () => {
-  const piece = fc.oneof(fc.string(), fc.string({ unit: "binary" }));
+  const piece = fc.oneof(fc.string(), fc.string({ unit: codePoint }));
   fc.assert(
     fc.property(piece, fc.constantFrom(1, 1, 10, 1000), (text, count) => {
       const { buffer, length } = new TextEncoder().encode(`(${text.repeat(count)})`);

@@ -3,6 +3,7 @@ import { type Cell, type ComparedColumn, type Schema, schemaOf } from "@blumfeld
 import { nestedType, readRows, renumbered, type StructType, type Type } from "@blumfeld/iceberg";
 import { FileWriter } from "@blumfeld/iceberg/files/file-writer.ts";
 import { memoryStore } from "@blumfeld/iceberg/test-support/memory-lake.ts";
+import { codePoint } from "@blumfeld/testing/support/code-points.ts";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { documentSchema, orNull } from "../compare/cells.ts";
@@ -32,7 +33,7 @@ const types: readonly Typed[] = [
   ["decimal(9, 2)", number, digits(9)],
   ["decimal(18, 18)", number, digits(18)],
   ["decimal(38, 3)", number, fc.oneof(digits(38), long, beside(2n ** 64n), beside(2n ** 63n))],
-  ["string", schemaOf("string"), fc.oneof(fc.constant("\ufeff"), fc.string({ unit: "binary" }))],
+  ["string", schemaOf("string"), fc.oneof(fc.constant("\ufeff"), fc.string({ unit: codePoint }))],
   ["string", number, fc.constantFrom("1.50", "x")],
   ["binary", schemaOf("bytes"), fc.uint8Array()],
   ["uuid", named("data.Uuid"), fc.uint8Array({ minLength: 16, maxLength: 16 })],

@@ -1,4 +1,5 @@
 // Compares the shortcuts for PostgreSQL's texts with the plain path, and tests how rows are cut out of its bytes.
+import { codePoint } from "@blumfeld/testing/support/code-points.ts";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import type { Column } from "../cdc/index.ts";
@@ -36,7 +37,7 @@ const numerics = fc.stringMatching(
 
 test.for<readonly [string, fc.Arbitrary<string>]>([
   ["int8", fc.bigInt(-(2n ** 63n), 2n ** 63n - 1n).map(String)],
-  ["text", fc.string({ unit: "binary" })],
+  ["text", fc.string({ unit: codePoint })],
   ["uuid", fc.uuid()],
   ["numeric", numerics],
   ["date", times(() => "")],
@@ -73,7 +74,7 @@ function rowMessage(values: readonly (string | null)[]): Buffer {
 }
 
 test("rows and other messages come out in their order, however the bytes are cut", () => {
-  const value = fc.option(fc.string({ unit: "binary" }));
+  const value = fc.option(fc.string({ unit: codePoint }));
   const items = fc.array(fc.oneof(fc.tuple(value, value), fc.string()));
   fc.assert(
     fc.property(items, fc.integer({ min: 1, max: 100 }), (sent, size) => {

@@ -21,20 +21,42 @@ function paxPath(content: Buffer): string | null {
   return /(?:^|\n)\d+ path=([^\n]*)\n/.exec(content.toString("utf8"))?.[1] ?? null;
 }
 
+interface Entry {
+  readonly path: string;
+  /** Null for a folder. A file continues with zeros up to its size. */
+  readonly content: Buffer | null;
+  readonly size: number;
+}
+
+/** Many tests of one process unpack the same archives. */
+const entriesByArchive = new Map<string, readonly Entry[]>();
+
 /** Kafka's active indexes are 10 MB of mostly zeros, which take long to write and to delete unless they are a hole. */
-function writeSparse(path: string, content: Buffer): void {
+function withoutLastZeros(content: Buffer): Buffer {
   let end = content.length;
   while (end >= zeros.length && zeros.equals(content.subarray(end - zeros.length, end))) end -= zeros.length;
-  writeFileSync(path, content.subarray(0, end));
-  if (end < content.length) truncateSync(path, content.length);
+  return Buffer.from(content.subarray(0, end));
 }
 
 /** Unpacks a .tar.gz archive into `folder`. Returns the number of files. */
 export function unpack(archive: string, folder: string): number {
+  const entries = entriesByArchive.get(archive) ?? entriesOf(archive);
+  entriesByArchive.set(archive, entries);
+  for (const { content, path, size } of entries) {
+    const target = join(folder, path);
+    mkdirSync(content === null ? target : dirname(target), { recursive: true });
+    if (content === null) continue;
+    writeFileSync(target, content);
+    if (content.length < size) truncateSync(target, size);
+  }
+  return entries.filter(({ content }) => content !== null).length;
+}
+
+function entriesOf(archive: string): Entry[] {
   const packed = readFileSync(archive);
   // A gzip file ends with the size of its content. A single chunk of that size need not be copied again.
   const bytes = gunzipSync(packed, { chunkSize: packed.readUInt32LE(packed.length - 4) + blockBytes });
-  let files = 0;
+  const entries: Entry[] = [];
   let nextName: string | null = null;
   for (let at = 0; at + blockBytes <= bytes.length; ) {
     const header = bytes.subarray(at, at + blockBytes);
@@ -53,13 +75,10 @@ export function unpack(archive: string, folder: string): number {
     else {
       const path = normalize(name);
       if (path.startsWith("..") || path.startsWith("/")) throw new Error(`${archive}: ${name} leaves the folder`);
-      if (type === "5") mkdirSync(join(folder, path), { recursive: true });
-      else if (type === "0" || type === "\0") {
-        mkdirSync(dirname(join(folder, path)), { recursive: true });
-        writeSparse(join(folder, path), content);
-        files++;
-      } else throw new Error(`${archive}: ${name} is of type ${type}`);
+      if (type === "5") entries.push({ path, content: null, size });
+      else if (type === "0" || type === "\0") entries.push({ path, content: withoutLastZeros(content), size });
+      else throw new Error(`${archive}: ${name} is of type ${type}`);
     }
   }
-  return files;
+  return entries;
 }
