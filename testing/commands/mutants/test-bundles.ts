@@ -22,11 +22,10 @@ const mutantSources = (instrumented: ReadonlyMap<string, string>): Plugin => ({
       const text = instrumented.get(path);
       if (text === undefined) return null;
       // `sourceLocations` reads from the disk, so it cannot do this for an instrumented file.
-      const define = {
-        "import.meta.url": JSON.stringify(pathToFileURL(path).href),
-        "import.meta.dirname": JSON.stringify(dirname(path)),
-        "import.meta.filename": JSON.stringify(path),
-      };
+      const location = { url: pathToFileURL(path).href, dirname: dirname(path), filename: path };
+      const define = Object.fromEntries(
+        Object.entries(location).map(([key, value]) => [`import.meta.${key}`, JSON.stringify(value)]),
+      );
       return { contents: (await transform(text, { define, loader: "ts", sourcefile: path })).code, loader: "js" };
     });
   },
