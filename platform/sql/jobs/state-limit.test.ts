@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { systemHeap } from "@blumfeld/host/process";
 import { expect, test, vi } from "vitest";
 import { SqlEngine } from "../session/engine.ts";
-import { type HeapUser, SharedHeap } from "./state-limit.ts";
+import { type HeapUser, SharedHeap, threadHeap } from "./state-limit.ts";
 
 /** A heap of 1,000 bytes, with jobs whose states have these sizes. */
 function heapWith(sizes: readonly number[], traits: readonly Pick<HeapUser, "isPassing" | "owner">[] = []) {
@@ -191,4 +191,14 @@ test("large checkpoints of a job without a folder are in a temporary one until t
     await engine.close();
     rmSync(folder, { recursive: true, force: true });
   }
+});
+
+test("a batch job waits while the heap has no room for it, and can be stopped for its state meanwhile", async () => {
+  using room = vi.spyOn(threadHeap, "room").mockReturnValue(new Promise(() => {}));
+  const running = run("SELECT n, MAX(s) FROM t GROUP BY n", 10, { "execution.runtime-mode": "batch" });
+  await expect.poll(() => room.mock.calls.length).toBe(1);
+  const [user] = room.mock.calls[0]!;
+  user.onHeapFull();
+  await expect(running).rejects.toThrow(/records of its state.*is almost full.*enlarge the heap/);
+  expect(user.isPassing).toBe(true);
 });
