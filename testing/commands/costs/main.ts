@@ -3,7 +3,7 @@ import { resolve } from "node:path";
 import { readCommandLine, refuseCommandLine } from "../../support/command-line.ts";
 import { projectDir } from "../compat/runner/cache.ts";
 import { run } from "../compat/runner/process.ts";
-import { releasedBuild, releasedCommits } from "../released/release.ts";
+import { lastReleasedCommit, releasedBuild } from "../released/release.ts";
 import { type Comparison, compare, growthPercentMax, tableOf } from "./comparison.ts";
 import { installTools } from "./counted-process.ts";
 import { countPart, partNames } from "./parts.ts";
@@ -26,8 +26,7 @@ const { positionals, values } = readCommandLine(usage, { options, allowPositiona
 
 async function earlierBuild(): Promise<string> {
   const { against, "against-build": folder } = values;
-  if (against === undefined)
-    return folder === undefined ? releasedBuild(Object.values(releasedCommits).at(-1)!) : resolve(folder);
+  if (against === undefined) return folder === undefined ? releasedBuild(lastReleasedCommit) : resolve(folder);
   if (folder !== undefined) refuseCommandLine(usage, "Give only one of --against and --against-build.");
   const { code, output } = await run("git", ["rev-parse", "--verify", `${against}^{commit}`], { cwd: projectDir });
   if (code !== 0) refuseCommandLine(usage, `--against ${against}: this clone has no such commit.`);

@@ -12,7 +12,10 @@ export const releasedCommits = {
   2: "90a4e0ac2e75162e8140ce636b176918076f4261",
   3: "d10b260ea49a6d175cae903aac643d9268a1a942",
   4: "8dd1ecf7fa667626a481f9e7fccae62435c3f2fe",
+  5: "684ed252c49d07e464418b850ab182b1a373466b",
 } as const;
+
+export const lastReleasedCommit = Object.values(releasedCommits).at(-1)!;
 
 const installMsMax = 15 * 60_000;
 

@@ -13,7 +13,7 @@ import { sampleLines, unpackSample } from "./sample.ts";
 const sample = new URL("testdata/sample-dd7bdae.tgz", import.meta.url);
 const lineCountMin = 80;
 
-test("a directory of the last release reads the same", { timeout: 120_000 }, async () => {
+test("a directory of release 0.1 reads the same", { timeout: 120_000 }, async () => {
   const root = mkdtempSync(join(tmpdir(), "blumfeld-sample-"));
   unpackSample(readFileSync(sample), root);
   const { bootstrapServers, nodes } = await ReleasedNodes.prepare(root, 1);

@@ -46,9 +46,9 @@ test("the first rounds of consecutive seeds reach every cell", () => {
 });
 
 test("the upgrades meet every state before the rounds begin", () => {
-  const drawn = calendar(1, parts, [events[0]!, { ...events[1]!, needsRelease: true }], 3);
+  const drawn = calendar(1, parts, [events[0]!, { ...events[1]!, release: "old" }], 3);
   const steps = Array.from({ length: 5 }, () => drawn.next().value);
-  expect(steps.map(({ needsRelease }) => needsRelease)).toEqual([true, true, true, false, false]);
+  expect(steps.map(({ release }) => release)).toEqual(["old", "old", "old", null, null]);
   expect(new Set(steps.slice(0, 3).map(({ states }) => states.get("sink"))).size).toBe(3);
 });
 

@@ -7,7 +7,7 @@ export interface Step extends Occurrence {
   /** From 1 on. */
   readonly number: number;
   readonly event: string;
-  readonly needsRelease: boolean;
+  readonly release: string | null;
   /** Whether orders are still being processed when the event begins. */
   readonly isBusy: boolean;
   /** By the part's name. */
@@ -24,8 +24,8 @@ export const statesOf = (part: Named): State[] => ["running", ...part.holds];
 
 /**
  * A round has every event once. All rounds have the same order, so that their costs can be compared. From round to round
- * each part meets an event in its next state, so a few rounds reach every combination. An event that needs the
- * last release begins a world, so it has all its `roundCount` steps first, and leaves one world to the rounds.
+ * each part meets an event in its next state, so a few rounds reach every combination. An event that needs a
+ * release begins a world, so it has all its `roundCount` steps first, and leaves one world to the rounds.
  */
 export function* calendar(
   seed: number,
@@ -39,8 +39,8 @@ export function* calendar(
   const slots = events
     .map((event) => ({ event, rank: random.uint32(), turns: parts.map(() => ofFamily.uint32() + seed) }))
     .sort((one, other) => one.rank - other.rank);
-  const openings = slots.filter(({ event }) => event.needsRelease);
-  const others = slots.filter(({ event }) => !event.needsRelease);
+  const openings = slots.filter(({ event }) => event.release !== undefined);
+  const others = slots.filter(({ event }) => event.release === undefined);
   let number = 0;
 
   function stepOf(slot: (typeof slots)[number], round: number): Step {
@@ -52,7 +52,7 @@ export function* calendar(
       ...slot.event.draw(choose),
       number: ++number,
       event: slot.event.name,
-      needsRelease: openings.includes(slot),
+      release: slot.event.release ?? null,
       isBusy: choose([true, false]),
       states: new Map(states),
       endsRound: slot === others.at(-1),

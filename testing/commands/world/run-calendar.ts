@@ -1,6 +1,6 @@
 // Runs the steps of one seed. A fault or an upgrade ends a world, and the calendar continues in a new one.
 import { rmSync } from "node:fs";
-import { releasedBuild, releasedCommits } from "../released/release.ts";
+import { releasedBuild } from "../released/release.ts";
 import type { Step } from "./calendar.ts";
 import { type Costs, costRoundMin, grownCosts, measureCosts } from "./costs.ts";
 import type { Coverage } from "./coverage.ts";
@@ -49,7 +49,7 @@ async function live(
       await world.attempt("machine", () => runStep(world, step!, coverage));
       outcomes.note(step.event, parts, world);
       if (hasCosts && step.endsRound && world.faults.size === 0) await judgeCosts(world, rounds);
-      if (left[0]?.needsRelease || world.clocks.trueMs - Date.now() > ageMsMax) return;
+      if (left[0]?.release || world.clocks.trueMs - Date.now() > ageMsMax) return;
     }
   });
   return step;
@@ -61,8 +61,8 @@ export async function runCalendar(seed: number, steps: readonly Step[], run: Run
   const lines: string[] = [];
   let { parts } = run;
   while (left.length > 0 && parts.length > 0 && run.hasTime()) {
-    const release = left[0]!.needsRelease ? await releasedBuild(Object.values(releasedCommits).at(-1)!) : null;
-    const world = new World(run.build, release);
+    const { release } = left[0]!;
+    const world = new World(run.build, release === null ? null : await releasedBuild(release));
     say(`seed ${seed}: a new world in ${world.folder}`);
     const step = await live(world, left, { ...run, parts });
     const where = step === undefined ? "the start" : `step ${step.number}, ${step.event}`;

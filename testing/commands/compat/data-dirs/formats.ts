@@ -15,7 +15,7 @@ import { serverProperties } from "../runner/properties.ts";
 import type { ClientReport } from "../runner/report.ts";
 import { firstRecordArguments, Visits } from "./first-records.ts";
 
-/** "release" is the last one, which has left the first records of Kafka's tool out of the metadata log. */
+/** "release" is 0.3, which has left the first records of Kafka's tool out of the metadata log. */
 type Runner = "ours" | "kafka" | "release";
 /** The runners that use one copy of a formatted directory, one after another. */
 type Chain = readonly Runner[];

@@ -7,7 +7,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { Admin } from "@blumfeld/client";
 import { moveLeader } from "@blumfeld/testkit/cluster/leaders.ts";
 import { type Ending, ReleasedNodes } from "../../released/nodes.ts";
-import { releasedBuild, releasedCommits } from "../../released/release.ts";
+import { lastReleasedCommit, releasedBuild, releasedCommits } from "../../released/release.ts";
 import { Checklist } from "../members/cluster.ts";
 import { until } from "../members/member.ts";
 import { projectDir } from "../runner/cache.ts";
@@ -19,9 +19,13 @@ import { unequalReplicas } from "./replicas.ts";
 import { TableLoad, tableConfigs, tableTopic } from "./table-load.ts";
 
 const rollingUpgradeRun = "rolling-upgrade";
-/** Release 0.3 has a run too, because its nodes follow Apache Kafka's rules for elections and tombstones. */
+/**
+ * Two earlier releases have runs too. The nodes of 0.4 neither compare histories nor repair themselves, and those of 0.3
+ * follow Apache Kafka's rules for elections and tombstones.
+ */
 export const rollingUpgrades = [
-  { client: rollingUpgradeRun, commit: releasedCommits[4] },
+  { client: rollingUpgradeRun, commit: lastReleasedCommit },
+  { client: `${rollingUpgradeRun}-0.4`, commit: releasedCommits[4] },
   { client: `${rollingUpgradeRun}-0.3`, commit: releasedCommits[3] },
 ];
 

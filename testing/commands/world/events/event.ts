@@ -11,8 +11,8 @@ export interface Occurrence {
 
 export interface WorldEvent {
   readonly name: string;
-  /** Whether it happens in a new world, which runs the last release. */
-  readonly needsRelease?: boolean;
+  /** A release's commit. The event then happens in a new world, which runs that release. */
+  readonly release?: string;
   /** Makes all random choices, so that the calendar does not depend on how a run goes. */
   draw(choose: Choose): Occurrence;
 }

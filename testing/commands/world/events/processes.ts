@@ -1,5 +1,6 @@
 // The events of processes: one or all are stopped, killed, frozen or upgraded.
 import { isAlive } from "../../../support/service/started-command.ts";
+import { lastReleasedCommit, releasedCommits } from "../../released/release.ts";
 import { requireRedDoctor } from "../health/doctor.ts";
 import { dayMs, minuteMs, yearMs } from "../machine/clocks.ts";
 import type { ProcessName, ServiceName } from "../machine/site.ts";
@@ -68,6 +69,21 @@ async function takeAway(world: World, names: readonly ServiceName[], ms: number)
   });
 }
 
+const upgradeFrom = (name: string, title: string, release: string): WorldEvent => ({
+  name,
+  release,
+  draw(choose) {
+    const ending = choose(["stop", "kill"] as const);
+    return {
+      text: `after a ${ending}, this build replaces ${title}`,
+      async happen(world) {
+        await world.machine.upgrade(ending);
+        await world.startParts(world.absentParts);
+      },
+    };
+  },
+});
+
 export const processEvents: readonly WorldEvent[] = [
   fixedEvent("restart", "blum is stopped and started", async ({ machine }) => {
     await machine.site.stop();
@@ -77,20 +93,8 @@ export const processEvents: readonly WorldEvent[] = [
     await machine.site.kill();
     await machine.site.start();
   }),
-  {
-    name: "upgrade",
-    needsRelease: true,
-    draw(choose) {
-      const ending = choose(["stop", "kill"] as const);
-      return {
-        text: `after a ${ending}, this build replaces the last release`,
-        async happen(world) {
-          await world.machine.upgrade(ending);
-          await world.startParts(world.absentParts);
-        },
-      };
-    },
-  },
+  upgradeFrom("upgrade", "the last release", lastReleasedCommit),
+  upgradeFrom("upgrade-0.4", "release 0.4", releasedCommits[4]),
   ofOneService("kill", "is killed", ({ machine }, name) =>
     machine.site.untilStarted([name], () => process.kill(machine.site.pidOf(name), "SIGKILL")),
   ),

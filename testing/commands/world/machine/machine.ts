@@ -35,8 +35,9 @@ export class Machine {
     return this.#release ?? this.#buildUnderTest;
   }
 
-  get awaitsUpgrade(): boolean {
-    return this.#release !== null;
+  /** Whether release 0.4 runs, which needs other options and settings than later builds. */
+  get runsRelease04(): boolean {
+    return JSON.parse(readFileSync(join(this.build, "package.json"), "utf8")).version === "0.4.0";
   }
 
   get blumFile(): string {
@@ -51,7 +52,7 @@ export class Machine {
 
   /** Bundles one file with the libraries of the running build, and returns the program's path. Imports start at the build's `folder`. */
   bundle(source: URL, name: string, folder = "."): string {
-    const outfile = join(this.#folder, this.awaitsUpgrade ? `released-${name}` : name);
+    const outfile = join(this.#folder, this.#release === null ? name : `released-${name}`);
     if (existsSync(outfile)) return outfile;
     const stdin = {
       contents: readFileSync(source, "utf8"),

@@ -22,7 +22,7 @@ const settings = [
   "connect.exactly.once.source.support=enabled",
 ];
 
-/** Release 0.4 deletes an idle share group at this check, so it is left out before an upgrade. */
+/** Release 0.4 deletes an idle share group at this check, so it runs without this setting. */
 const eagerGroupExpiry = "offsets.retention.check.interval.ms=1000";
 
 /** Runs a command of blum on one of the clusters. */
@@ -80,17 +80,17 @@ export class Site {
   }
 
   async start(...options: readonly string[]): Promise<void> {
-    const { awaitsUpgrade, blumFile } = this.#machine;
+    const { blumFile, runsRelease04 } = this.#machine;
     for (const name of processNames) if (!this.#ports.has(name)) this.#ports.set(name, await freePort());
     const sets = [
       ...settings,
       ...serviceNames.map((name) => `${name}.listeners=${this.urlOf(name)}`),
-      ...(awaitsUpgrade ? [] : [eagerGroupExpiry]),
+      ...(runsRelease04 ? [] : [eagerGroupExpiry]),
       `catalog.warehouse=${this.warehouse}`,
     ].flatMap((setting) => ["--set", setting]);
     const place = ["--data", join(this.folder, "data"), "--listen", this.bootstrap];
     // Faults and measurements aim at the processes of all services, so none may be dormant. In release 0.4 none is.
-    const eager = awaitsUpgrade ? [] : ["--eager-services"];
+    const eager = runsRelease04 ? [] : ["--eager-services"];
     const words = ["start", "--secure", "--json", "--with", "all", ...eager, ...place, ...sets, ...options];
     await this.untilStarted(serviceNames, () => {
       this.#command = this.#machine.launch(basename(this.folder), [blumFile, ...words]);

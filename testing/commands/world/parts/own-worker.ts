@@ -22,7 +22,7 @@ export const ownWorker: Part = {
       const lines = [
         ...login,
         // Up to release 0.4, users had to repeat these for the tasks.
-        ...(machine.awaitsUpgrade ? stores.flatMap((line) => [`consumer.${line}`, `admin.${line}`]) : []),
+        ...(machine.runsRelease04 ? stores.flatMap((line) => [`consumer.${line}`, `admin.${line}`]) : []),
         ...topicKinds.map((kind) => `${kind}.storage.topic=${name}-${kind}`),
         `group.id=${name}`,
         `listeners=${url}`,
