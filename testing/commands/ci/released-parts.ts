@@ -13,6 +13,12 @@ const foldersByData: Readonly<Record<Case["data"], readonly string[]>> = {
   notices: platform("service/notices", "connect", "sql", "ksql"),
   teams: ["apps/operations/access", ...platform("service/secrets", "service/rights", "connect/rights")],
   rebuilds: platform("ksql", "sql", "streams", "state"),
+  "job-folders": platform("sql", "state"),
+  "job-topics": platform("sql", "state"),
+  defaults: platform("connect", "sql", "ksql", "streams"),
+  outbox: ["client/database", "apps/cli/project", ...platform("connect", "connectors/postgres-cdc")],
+  positions: ["client", "apps/operations/partitions"],
+  encrypted: ["platform/standby", "apps/cli/standby"],
 };
 
 export const releasedParts: readonly Check[] = partNames.map((part) => {

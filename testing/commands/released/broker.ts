@@ -2,15 +2,14 @@
 // everything that users stored must read the same. Then damages a directory, which the comparison must notice.
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { pathToFileURL } from "node:url";
 import * as current from "@blumfeld/client";
-import { bundled } from "../../support/bundle-cache.ts";
 import { projectDir } from "../compat/runner/cache.ts";
 import { differencesOf } from "./differences.ts";
 import { fillGroups, fillSettings } from "./fill-groups.ts";
 import { fillRecords } from "./fill-records.ts";
 import { type Ending, ReleasedNodes } from "./nodes.ts";
 import { readBack } from "./read-back.ts";
+import { clientOf } from "./release.ts";
 import { sampleLines } from "./sample.ts";
 import { finishTransactions, leaveTransactions, openName, preparedName } from "./transactions.ts";
 
@@ -25,8 +24,7 @@ const deliveryMs = 5000;
 
 /** Starts nodes with this build, fills them, and returns what the same build reads back. */
 async function fill(nodes: ReleasedNodes, build: string, isLasting: boolean): Promise<string[]> {
-  const [bundle] = (await bundled(build, [join(build, "client", "index.ts")])).values();
-  const client = (await import(pathToFileURL(bundle!).href)) as typeof current;
+  const client = await clientOf(build);
   const { bootstrapServers, loginServers } = nodes;
   await nodes.format(build);
   await nodes.start(build);

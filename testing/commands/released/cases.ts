@@ -2,9 +2,13 @@
 import type { Ending } from "./nodes.ts";
 import type { releasedCommits } from "./release.ts";
 
+const dataUpToFormat3 = ["platform", "services", "machine", "broker"] as const;
+const dataOfFormat4 = ["copies", "notices", "teams", "rebuilds"] as const;
+const dataOfFormat5 = ["job-folders", "job-topics", "defaults", "outbox", "positions", "encrypted"] as const;
+
 export interface Case {
   readonly format: keyof typeof releasedCommits;
-  readonly data: "broker" | "platform" | "services" | "machine" | "copies" | "notices" | "teams" | "rebuilds";
+  readonly data: (typeof dataUpToFormat3 | typeof dataOfFormat4 | typeof dataOfFormat5)[number];
   readonly count: 1 | 3;
   readonly how: Ending;
   /** Whether it runs only if its part or its format is named, because it takes long. */
@@ -13,7 +17,8 @@ export interface Case {
 
 export const allCases: readonly Case[] = [
   ...(["cleanly", "by kill -9"] as const).flatMap((how): Case[] => [
-    ...(["copies", "notices", "teams", "rebuilds"] as const).map((data): Case => ({ format: 4, data, count: 1, how })),
+    ...dataOfFormat5.map((data): Case => ({ format: 5, data, count: 1, how })),
+    ...dataOfFormat4.map((data): Case => ({ format: 4, data, count: 1, how })),
     { format: 2, data: "platform", count: 1, how },
     { format: 3, data: "services", count: 1, how },
     { format: 3, data: "machine", count: 1, how },
@@ -23,10 +28,10 @@ export const allCases: readonly Case[] = [
   // A release also stores the data of the formats before its own. To save time, that is opened only after a kill.
   { format: 3, data: "platform", count: 1, how: "by kill -9", isOnRequest: true },
   { format: 3, data: "broker", count: 1, how: "by kill -9" },
-  ...(["platform", "services", "machine", "broker"] as const).map(
-    (data): Case => ({ format: 4, data, count: 1, how: "by kill -9" }),
-  ),
+  ...dataUpToFormat3.map((data): Case => ({ format: 4, data, count: 1, how: "by kill -9" })),
   { format: 4, data: "broker", count: 3, how: "cleanly" },
+  ...[...dataOfFormat4, ...dataUpToFormat3].map((data): Case => ({ format: 5, data, count: 1, how: "by kill -9" })),
+  { format: 5, data: "broker", count: 3, how: "cleanly" },
 ];
 
 export const partOf = ({ data, format }: Case): string => `${format}-${data}`;

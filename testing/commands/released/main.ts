@@ -7,11 +7,14 @@ import { readCommandLine } from "../../support/command-line.ts";
 import { mustRun } from "../compat/runner/process.ts";
 import { fillBrokerSample, type Outcome, upgradeBroker } from "./broker.ts";
 import { allCases, type Case, partNames, partOf } from "./cases.ts";
-import { copiesPlan } from "./copies/plan.ts";
+import { copiesPlan, encryptedPlan } from "./copies/plan.ts";
+import { defaultsPlan } from "./defaults/plan.ts";
+import { jobFoldersPlan, jobTopicsPlan } from "./jobs/plans.ts";
 import { machinePlan } from "./machine/plan.ts";
 import { platformPlan } from "./platform/plan.ts";
 import { fillPlatform, resumeAndDamage, resumePlatform } from "./platform/platform.ts";
 import { Site } from "./platform/site.ts";
+import { outboxPlan, positionsPlan } from "./positions/plans.ts";
 import { releasedBuild, releasedCommits } from "./release.ts";
 import { servicesPlan } from "./services/plan.ts";
 import { noticesPlan, rebuildsPlan, teamsPlan } from "./work/plans.ts";
@@ -20,10 +23,13 @@ const usage = `npm run check -- released [PART…]
 Fills directories with each release, opens them with the current build and compares what is read.
   PART                        only this format and data, such as 4-copies
   --list                      prints the names of the parts
-  --format 1|2|3|4            only with the release of this format (docs/upgrading.md); 3 adds its platform data
+  --format 1|2|3|4|5          only with the release of this format (docs/upgrading.md); 3 adds its platform data
   --data NAME                 only this data: broker (its files), platform (what format 2 added), services (ksqlDB,
                               the lake, owners and roles), machine (--cores, bucket topics and the balancer), copies
-                              (a backup and a standby), notices, teams (with secrets) or rebuilds
+                              (a backup and a standby), notices, teams (with secrets), rebuilds, job-folders (SQL's large
+                              groups and materialized tables), job-topics (the same without the gateway's folder),
+                              defaults (work that names no guarantee), outbox (needs PostgreSQL), positions (replays
+                              and a repartitioning) or encrypted (a backup)
   --nodes 1|3                 only with so many nodes
   --stop cleanly|killed       only after such an end
   --sample FILE               instead writes the archive that a test opens, of the first case that the options select
@@ -37,6 +43,12 @@ const plans = {
   notices: noticesPlan,
   teams: teamsPlan,
   rebuilds: rebuildsPlan,
+  "job-folders": jobFoldersPlan,
+  "job-topics": jobTopicsPlan,
+  defaults: defaultsPlan,
+  outbox: outboxPlan,
+  positions: positionsPlan,
+  encrypted: encryptedPlan,
 };
 
 /** How many cases run side by side. They wait for about half of their time. */

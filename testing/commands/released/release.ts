@@ -1,5 +1,8 @@
 // The build of an earlier release: its files from git, its dependencies by its own lock file. Stays in the cache between runs.
 import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import type * as Client from "@blumfeld/client";
+import { bundled } from "../../support/bundle-cache.ts";
 import { cached, projectDir } from "../compat/runner/cache.ts";
 import { mustRun, run } from "../compat/runner/process.ts";
 
@@ -33,4 +36,10 @@ export async function releasedBuild(commit: string): Promise<string> {
     await mustRun("tar", ["xf", archive], { cwd: directory });
     await mustRun("npm", ["ci", "--no-audit", "--no-fund"], { cwd: directory, deadlineMs: installMsMax });
   });
+}
+
+/** Loads the client of a build. */
+export async function clientOf(build: string): Promise<typeof Client> {
+  const [bundle] = (await bundled(build, [join(build, "client", "index.ts")])).values();
+  return import(pathToFileURL(bundle!).href);
 }

@@ -10,7 +10,7 @@ import { createCopiedTopic, recordLines, topicLines, writeRound } from "./copied
 const topic = "saved";
 const lossyTopic = "saved-lossy";
 
-const placeOf = (site: Site): string => join(site.root, "backup");
+export const placeOf = (site: Site): string => join(site.root, "backup");
 const startArguments = (site: Site) => [
   "start",
   placeOf(site),
@@ -22,9 +22,21 @@ const startArguments = (site: Site) => [
 const copyOnce = (site: Site) => site.blumJson("backup", ...startArguments(site), "--once", "--log-level", "silent");
 
 /** The time up to which each generation reaches. */
-async function reachOf(site: Site): Promise<string[]> {
-  const { generations } = await site.blumJson<{ generations: { until: string }[] }>("backup", "list", placeOf(site));
+export async function reachOf(site: Site, ...flags: string[]): Promise<string[]> {
+  const { generations } = await site.blumJson<{ generations: { until: string }[] }>(
+    "backup",
+    "list",
+    placeOf(site),
+    ...flags,
+  );
   return generations.map(({ until }) => until);
+}
+
+export function shortenLargestFile(site: Site): void {
+  const names = readdirSync(placeOf(site), { recursive: true, encoding: "utf8" });
+  const files = names.map((name) => join(placeOf(site), name)).filter((path) => statSync(path).isFile());
+  const largest = files.sort((one, other) => statSync(other).size - statSync(one).size)[0]!;
+  truncateSync(largest, statSync(largest).size - 1);
 }
 
 export const storedBackup: Stored = {
@@ -73,10 +85,7 @@ export const storedBackup: Stored = {
   },
   async damage(site) {
     await site.blum("backup", "dismiss", "--all");
-    const names = readdirSync(placeOf(site), { recursive: true, encoding: "utf8" });
-    const files = names.map((name) => join(placeOf(site), name)).filter((path) => statSync(path).isFile());
-    const largest = files.sort((one, other) => statSync(other).size - statSync(one).size)[0]!;
-    truncateSync(largest, statSync(largest).size - 1);
+    shortenLargestFile(site);
     return [/before: notice \S*saved-lossy/, /the files are damaged/];
   },
 };

@@ -1,7 +1,8 @@
-// A site of format 4: a cluster with a backup and a standby.
+// The sites with copies of a cluster: a backup and a standby of format 4, and an encrypted backup of format 5.
 import { platformBrokerSettings } from "../platform/plan.ts";
 import type { SitePlan } from "../platform/site.ts";
 import { storedBackup } from "./backup.ts";
+import { storedEncryptedBackup } from "./encrypted-backup.ts";
 import { storedStandby } from "./standby.ts";
 
 export const copiesPlan: SitePlan = {
@@ -11,3 +12,5 @@ export const copiesPlan: SitePlan = {
   brokerSettings: () => platformBrokerSettings,
   serviceSettings: () => ({}),
 };
+
+export const encryptedPlan: SitePlan = { ...copiesPlan, kinds: [storedEncryptedBackup] };

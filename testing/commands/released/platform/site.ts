@@ -67,6 +67,7 @@ export class Site {
   readonly #ports: ReadonlyMap<string, number>;
   readonly #running = new Map<string, { readonly service: Service; readonly logFile: string }>();
   readonly #otherClusters = new Map<string, ReleasedNodes>();
+  readonly #owned: AsyncDisposable[] = [];
   #clients: { readonly admin: Admin; readonly producer: Producer } | null = null;
 
   private constructor(plan: SitePlan, nodes: ReleasedNodes, bucket: SiteBucket, ports: ReadonlyMap<string, number>) {
@@ -85,8 +86,13 @@ export class Site {
     return new Site(plan, nodes, bucket, ports);
   }
 
-  [Symbol.asyncDispose](): PromiseLike<void> {
-    return this.bucket[Symbol.asyncDispose]();
+  /** Keeps something that outlasts the upgrade, such as a database, until the site is disposed of. */
+  own(resource: AsyncDisposable): void {
+    this.#owned.unshift(resource);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    for (const resource of [...this.#owned, this.bucket]) await resource[Symbol.asyncDispose]();
   }
 
   get #hasLogins(): boolean {
@@ -134,7 +140,12 @@ export class Site {
 
   /** Runs a `blum` command of the site's build on its cluster, and returns what it prints. */
   blum(...args: string[]): Promise<string> {
-    return blum(this.build, args, { BLUM_BOOTSTRAP: this.nodes.bootstrapServers });
+    return this.blumWith({}, ...args);
+  }
+
+  /** Like `blum`, with further environment variables. */
+  blumWith(variables: NodeJS.ProcessEnv, ...args: string[]): Promise<string> {
+    return blum(this.build, args, { BLUM_BOOTSTRAP: this.nodes.bootstrapServers, ...variables });
   }
 
   /** Like `blum`, with `--json`. A command that shows a notice has the exit code 1, so only its output counts. */

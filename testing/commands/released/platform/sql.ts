@@ -3,9 +3,10 @@
 // again.
 import { readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { GatewayClient, GatewayFailure } from "@blumfeld/sql/client";
+import { GatewayFailure } from "@blumfeld/sql/client";
 import avro from "avsc";
 import { differencesOf } from "../differences.ts";
+import { failureOf, jobsOf, runSql, topicTable } from "./gateway.ts";
 import type { Site, Stored } from "./site.ts";
 import { changesOf, customersOf, orderGapMs, ordersOf, type Query, queries } from "./sql-data.ts";
 
@@ -40,9 +41,7 @@ const envelope = JSON.stringify({
 });
 
 function tablesOf(site: Site, { name, query }: Job): string[] {
-  const table = (head: string, connector: string, topic: string, more: string): string =>
-    `CREATE TABLE ${head} WITH ('connector' = '${connector}', 'topic' = '${topic}',
-       'properties.bootstrap.servers' = '${site.nodes.bootstrapServers}', ${more})`;
+  const table = topicTable.bind(null, site);
   const source = (name: string, columns: string, topic: string, format: string, more = ""): string =>
     table(
       `${name} (id INT, customer STRING, cents BIGINT${columns})`,
@@ -77,16 +76,6 @@ function tablesOf(site: Site, { name, query }: Job): string[] {
   ];
 }
 
-/** Runs statements in a new session, and returns the first field of the last one's result. */
-async function run(site: Site, settings: Record<string, string>, statements: readonly string[]): Promise<string> {
-  const client = await GatewayClient.open({ url: site.urlOf("sql"), fetch }, settings);
-  let field = "";
-  for (const statement of statements)
-    for await (const { rows } of client.run(statement)) field = rows[0]?.fields[0] ?? field;
-  await client.close();
-  return field;
-}
-
 function submit(site: Site, job: Job, from?: string): Promise<string> {
   const settings = {
     "pipeline.name": job.name,
@@ -95,7 +84,7 @@ function submit(site: Site, job: Job, from?: string): Promise<string> {
     ...(from === undefined ? {} : { "execution.state-recovery.path": from }),
   };
   const used = tablesOf(site, job).filter((text) => `results ${job.query.text}`.includes(text.split(" ")[2]!));
-  return run(site, settings, [...used, `INSERT INTO results ${job.query.text}`]);
+  return runSql(site, settings, [...used, `INSERT INTO results ${job.query.text}`]);
 }
 
 /** Writes a round's input. Returns the end offset of each topic. */
@@ -118,22 +107,13 @@ async function write(site: Site, round: number): Promise<Map<string, number>> {
   return new Map(sent.map(({ offset, topic }) => [topic, offset + 1]));
 }
 
-async function listed(site: Site): Promise<{ jid: string; name: string; state: string }[]> {
-  return (await site.call<{ jobs: [] }>("sql", "GET", "/jobs/overview")).jobs;
-}
-
 /** Waits until a job has written its last row of this round, and returns how its result differs from the right one. */
 async function compare(site: Site, { name, query }: Job, id: string, round: number): Promise<string[]> {
   const right = query.result(round);
   const outcome = await site.until(`the job ${name} has written its last row`, async () => {
     const records = await site.recordsOf(name);
     if (records.some(({ key }) => key === right.at(-1)![0])) return records;
-    const { exceptionHistory } = await site.call<{ exceptionHistory: { entries: [] } }>(
-      "sql",
-      "GET",
-      `/jobs/${id}/exceptions`,
-    );
-    return exceptionHistory.entries.length > 0 && JSON.stringify(exceptionHistory.entries).slice(0, 1000);
+    return failureOf(site, id);
   });
   if (typeof outcome === "string") return [`${name}: the job fails: ${outcome}`];
   const rows = outcome.map(({ key, value }) => [key, value] as const);
@@ -163,7 +143,7 @@ export const storedJobs: Stored = {
         const wrong = await compare(site, job, id, 0);
         if (wrong.length > 0) throw new Error(`the release itself is wrong: ${wrong.join("; ")}`);
         if (job.way === "savepoint")
-          return run(site, { "execution.checkpointing.savepoint-dir": "savepoints" }, [
+          return runSql(site, { "execution.checkpointing.savepoint-dir": "savepoints" }, [
             `STOP JOB '${id}' WITH SAVEPOINT`,
           ]);
         await checkpointed(site, id);
@@ -186,7 +166,7 @@ export const storedJobs: Stored = {
     await site.startService("registry");
     await site.startService("sql");
     const folders = foldersOf(site);
-    const resumed = await listed(site);
+    const resumed = await jobsOf(site);
     await write(site, 1);
     const wrong = jobs.map(async (job) => {
       const { name, way } = job;

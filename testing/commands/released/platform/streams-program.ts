@@ -1,12 +1,12 @@
 // A Kafka Streams application that runs on the library of any build: `node --import tsx streams-program.ts BUILD
-// BROKERS PORT`. It serves the content of its stores on that port.
+// BROKERS PORT GUARANTEE`. It serves the content of its stores on that port.
 import { createServer } from "node:http";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type * as Client from "@blumfeld/client";
 import type * as Streams from "@blumfeld/streams";
 
-const [build, bootstrapServers, port] = process.argv.slice(2) as [string, string, string];
+const [build, bootstrapServers, port, guarantee] = process.argv.slice(2) as [string, string, string, string];
 const load = (folder: string): Promise<unknown> => import(pathToFileURL(join(build, folder, "index.ts")).href);
 const { string, topic } = (await load("client")) as typeof Client;
 const { KafkaStreams, SessionWindows, StreamsBuilder, TimeWindows } = (await load(
@@ -28,7 +28,7 @@ const app = new KafkaStreams(builder.build(), {
   applicationId: "released",
   bootstrapServers,
   stateDirectory: "streams",
-  processingGuarantee: "exactly_once_v2",
+  ...(guarantee === "exactly_once_v2" && { processingGuarantee: guarantee }),
   commitIntervalMs: 100,
 });
 let restoredCount = 0;

@@ -31,10 +31,10 @@ const afterBoth = [
   "sessions: a 100-100 1, a 1200-1300 2, a 5000-5000 1, b 500-1400 2, c 100-100 1",
 ];
 
-function start(site: Site): Promise<void> {
+export function startApplication(site: Site, guarantee: "exactly_once_v2" | "default"): Promise<void> {
   const tsx = pathToFileURL(createRequire(import.meta.url).resolve("tsx")).href;
   const program = fileURLToPath(new URL("streams-program.ts", import.meta.url));
-  const args = [site.build, site.nodes.bootstrapServers, `${site.portOf("streams")}`];
+  const args = [site.build, site.nodes.bootstrapServers, `${site.portOf("streams")}`, guarantee];
   return site.startProgram("streams", ["--import", tsx, program, ...args]);
 }
 
@@ -70,12 +70,12 @@ export const storedState: Stored = {
   name: "Streams' state",
   async fill(site) {
     await site.createTopics(["clicks"], partitions);
-    await start(site);
+    await startApplication(site, "exactly_once_v2");
     await count(site, first);
     return read(site);
   },
   async resume(site, before) {
-    await start(site);
+    await startApplication(site, "exactly_once_v2");
     const wrong = differencesOf(before, await read(site));
     await count(site, second);
     return [...wrong, ...differencesOf(afterBoth, await read(site))];

@@ -3,6 +3,7 @@
 import { readdirSync, rmSync } from "node:fs";
 import { basename, join } from "node:path";
 import { differencesOf } from "../differences.ts";
+import { deleteAllRecords, untilCommitted, untilStable } from "../platform/offsets.ts";
 import type { Site, Stored } from "../platform/site.ts";
 import { inputOf, pulls, statements } from "./ksql-data.ts";
 
@@ -72,23 +73,10 @@ async function caughtUp(site: Site, queries: readonly Query[]): Promise<void> {
   for (const { id } of queries) {
     const groupId = `_confluent-ksql-default_query_${id}`;
     const { queryDescription } = await runKsql<{ queryDescription: { sources: string[] } }>(site, `EXPLAIN ${id}`);
-    for (const topic of queryDescription.sources) await committed(site, groupId, topic.toLowerCase());
+    for (const topic of queryDescription.sources) await untilCommitted(site, groupId, topic.toLowerCase());
     for (const { name } of await site.admin.listTopics())
-      if (name.startsWith(`${groupId}-`) && name.endsWith("-repartition")) await committed(site, groupId, name);
+      if (name.startsWith(`${groupId}-`) && name.endsWith("-repartition")) await untilCommitted(site, groupId, name);
   }
-}
-
-/** A transaction's marker takes an offset too, so the end of a topic says less than whether a record is left to read. */
-async function committed(site: Site, groupId: string, topic: string): Promise<void> {
-  await site.until(`${groupId} has committed all of ${topic}`, async () => {
-    const offsets = await site.admin.listGroupOffsets(groupId);
-    const offset = offsets.find((one) => one.topic === topic)?.offset;
-    if (offset === undefined) return false;
-    const [end] = await site.admin.listOffsets([{ topic, partition: 0, spec: "latest" }]);
-    if (offset >= end!.offset) return true;
-    const [rest] = await site.admin.readLogs([{ topic, partition: 0, offset }]);
-    return rest!.error === null && rest!.nextOffset >= end!.offset && rest!.batches.every(({ mark }) => mark !== null);
-  });
 }
 
 /** How the results of the pull queries differ from the right ones after this round. */
@@ -106,12 +94,7 @@ async function feed(site: Site, round: number): Promise<void> {
   await site.producer.send(inputOf(round));
   await caughtUp(site, await queriesOf(site));
   // A commit reaches the offsets and the results separately, and a pull query on a stream reads only committed records.
-  const streams = ["PAID", "PAUSED"].map((topic) => ({ topic, partition: 0, spec: "latest" as const }));
-  await site.until("the results are committed", async () => {
-    const stable = await site.admin.listOffsets(streams, { isReadCommitted: true });
-    const ends = await site.admin.listOffsets(streams);
-    return ends.every(({ offset }, at) => offset === stable[at]!.offset);
-  });
+  await untilStable(site, ["PAID", "PAUSED"]);
 }
 
 const pausedId = async (site: Site): Promise<string> =>
@@ -126,12 +109,7 @@ export const storedQueries: Stored = {
     const wrong = await compare(site, 0);
     if (wrong.length > 0) throw new Error(`the release itself is wrong: ${wrong.join("; ")}`);
     await runKsql(site, `PAUSE ${await pausedId(site)}`);
-    const ends = await site.admin.listOffsets(
-      ["orders", "payments"].map((topic) => ({ topic, partition: 0, spec: "latest" })),
-    );
-    await site.admin.deleteRecords(
-      ends.map(({ offset, partition, topic }) => ({ topic, partition, beforeOffset: offset })),
-    );
+    await deleteAllRecords(site, ["orders", "payments"]);
     const folders = stateFolders(site, await queriesOf(site));
     return [...(await read(site)), ...folders.map((path) => `folder ${path}`)];
   },

@@ -6,6 +6,13 @@ import { storedTables } from "./lake.ts";
 import { storedOwners, users } from "./owners.ts";
 import { storedRoles } from "./roles.ts";
 
+export const ksqlSettings = {
+  "ksql.streams.state.dir": ksqlStateFolder,
+  "ksql.streams.auto.offset.reset": "earliest",
+  "ksql.streams.commit.interval.ms": 200,
+  "ksql.streams.session.timeout.ms": sessionMs,
+};
+
 export const servicesPlan: SitePlan = {
   kinds: [storedQueries, storedTables, storedOwners, storedRoles],
   coreCount: 1,
@@ -23,13 +30,7 @@ export const servicesPlan: SitePlan = {
       "blumfeld.catalog.url": site.urlOf("catalog"),
     },
     sql: { "state.dir": "jobs" },
-    ksql: {
-      "ksql.streams.state.dir": ksqlStateFolder,
-      "ksql.streams.auto.offset.reset": "earliest",
-      "ksql.streams.commit.interval.ms": 200,
-      "ksql.streams.session.timeout.ms": sessionMs,
-      "ksql.streams.processing.guarantee": "exactly_once_v2",
-    },
+    ksql: { ...ksqlSettings, "ksql.streams.processing.guarantee": "exactly_once_v2" },
     // A table in a folder would have this machine's paths in its metadata.
     catalog: {
       warehouse: `s3://${site.bucket.name}/tables`,

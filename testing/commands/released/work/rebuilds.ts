@@ -3,6 +3,7 @@
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { differencesOf } from "../differences.ts";
+import { jobsOf } from "../platform/gateway.ts";
 import type { Site, Stored } from "../platform/site.ts";
 import { runKsql } from "../services/ksql.ts";
 
@@ -86,12 +87,6 @@ export const rebuiltQueries = rebuilt({
   },
 });
 
-interface Job {
-  readonly jid: string;
-  readonly name: string;
-  readonly state: string;
-}
-
 export const rebuiltJobs = rebuilt({
   name: "sql",
   addressFlag: "--gateway",
@@ -107,7 +102,7 @@ export const rebuiltJobs = rebuilt({
       'properties.bootstrap.servers' = '${nodes.bootstrapServers}');
     INSERT INTO totals_${factor} SELECT item, SUM(amount * ${factor}) FROM sales GROUP BY item;`,
   async read(site) {
-    const { jobs } = await site.call<{ jobs: Job[] }>("sql", "GET", "/jobs/overview");
+    const jobs = await jobsOf(site);
     return jobs.filter(({ state }) => !/^(CANCEL|FINISHED)/.test(state)).map(({ jid, name }) => `job ${name} ${jid}`);
   },
   async damage(site) {
