@@ -13,6 +13,6 @@ export async function offsetCopyWarnings(
     .filter(({ error }) => error === null)
     .map(
       ({ name }) =>
-        `Warning: the topic ${name} has copies of the offsets. An application that has rested for long may continue at them; set its offsets to make it begin again. One that begins again keeps its state, so sums count their input twice; blum streams reset deletes the state too.\n`,
+        `Warning: the topic ${name} has copies of the offsets. An application that counts or aggregates, or has rested for long, may continue at them; set its offsets to make it begin again. One that begins again keeps its state, so sums count their input twice; blum streams reset deletes the state too.\n`,
     );
 }

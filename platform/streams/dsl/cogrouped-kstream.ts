@@ -68,7 +68,8 @@ export class CogroupedKStream<K, R> {
     checkOptions("aggregate", options, aggregation.options);
     const plan = this.#plan;
     const prefix = "COGROUPKSTREAM-AGGREGATE-";
-    const store = aggregation.store(plan, prefix, options as never, { ...this.#inputs[0]!.group.serdes, value: null });
+    const inherited = { ...this.#inputs[0]!.group.serdes, value: null };
+    const store = { ...aggregation.store(plan, prefix, options as never, inherited), accumulates: true };
     const parents = this.#partitioned(store.name);
     const partName = partNames(plan, options.name);
     const tables = this.#inputs.map(({ add }, index) => {

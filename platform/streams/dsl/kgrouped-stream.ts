@@ -78,12 +78,9 @@ export class KGroupedStream<K, V> {
     steps: Steps,
   ): KTable<ResultKey, R> {
     const { plan } = this;
-    checkOptions(
-      steps === countSteps ? "count" : prefix.includes("REDUCE") ? "reduce" : "aggregate",
-      options,
-      aggregation.options,
-    );
-    const store = aggregation.store(plan, prefix, options as never, inherited);
+    const method = steps === countSteps ? "count" : prefix.includes("REDUCE") ? "reduce" : "aggregate";
+    checkOptions(method, options, aggregation.options);
+    const store = { ...aggregation.store(plan, prefix, options as never, inherited), accumulates: method !== "reduce" };
     const name = plan.nameOr(options.name, prefix);
     const node = plan.add(aggregation.table(name, this.partitionedByKey(store.name), store, steps));
     const serdes = { key: aggregation.keySerde(store.key), value: store.value };

@@ -130,6 +130,18 @@ test.each([
   },
 );
 
+test.each([
+  [undefined, false, committed],
+  [undefined, true, null],
+  ["expired", false, null],
+] as const)(
+  "a count with the option %s, from the end (%s), continues a deleted group at %j",
+  async (restores, isEnd, wanted) => {
+    const copies = await run(0, { restores, accumulates: true });
+    expect(await copies.restored(input, isEnd)).toEqual(wanted);
+  },
+);
+
 test("an application that has processed what the copy has aborted fails too, or stays at its offset", async () => {
   await replaceByCopy(cluster.admin(), "in", "9/4");
   await expect((await run(0)).inherited(input, null)).rejects.toThrow("aborted transactions between offset 4 and");

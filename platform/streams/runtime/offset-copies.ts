@@ -31,10 +31,12 @@ type RestoreOffsets = "always" | "expired" | "never";
 export interface OffsetCopiesOptions {
   readonly applicationId: string;
   readonly lostInputHandler?: StreamsOptions["lostInputHandler"];
-  /** Undefined means "expired". */
+  /** Undefined: a deletion of the offsets counts, unless input would be added to an aggregate twice. */
   readonly restores: RestoreOffsets | undefined;
   /** The changelog topics of the application's stores. */
   readonly changelogs: readonly string[];
+  /** Whether one of them has the results of `count` or `aggregate`. */
+  readonly accumulates?: boolean;
   readonly replicationFactor: number | undefined;
   readonly topicSettings?: Readonly<Record<string, string>> | undefined;
   readonly admin: Admin;
@@ -112,19 +114,20 @@ export class OffsetCopies {
    * `beginsAtEnd`: whether that would be at the partition's end, so that no input is added to the state twice.
    */
   async restored(input: TopicPartitionInput, beginsAtEnd = false): Promise<CommittedOffset | null> {
-    const { admin, changelogs, clock, logger, restores } = this.#options;
+    const { accumulates = false, admin, changelogs, clock, logger, restores } = this.#options;
     const copy = this.#topic.get(input);
     if (copy === undefined || !this.#fits(input, copy)) return null;
     const { metadata, offset } = copy;
     const fields = { ...alert, ...input, offset };
     const isDeleted = !mayHaveExpired(copy, clock.wallMs(), await offsetsRetentionMs(admin));
-    if (isDeleted && restores !== "always") {
+    const mayBeginAnew = restores === undefined ? !accumulates || beginsAtEnd : restores === "expired";
+    if (isDeleted && mayBeginAnew) {
       const text = "the group's offsets were deleted, so the tasks begin where their offset reset policy says";
       const cost = `; the state already has that input, so sums count it twice. To begin without the state, use blum streams reset, or rebuild the query`;
       logger.warn(fields, changelogs.length === 0 || beginsAtEnd ? text : text + cost);
       return null;
     }
-    const cause = isDeleted ? 'were deleted, but restoreOffsets is "always"' : "have expired or were deleted";
+    const cause = isDeleted ? "were deleted, but the state already has that input" : "have expired or were deleted";
     logger.warn(
       fields,
       `the group's offsets ${cause}, so the tasks continue at the copies in ${this.#topic.name}; to begin again, use blum streams reset, or set the group's offsets`,

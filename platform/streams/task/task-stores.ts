@@ -92,7 +92,7 @@ export class TaskStores {
     const definition = this.#topology.stores.get(name)!;
     if (definition.kind === "custom") return new TaskCustomStore(definition, context);
     const { defaultStoreFormat, defaultStoreType } = this.#streams;
-    const { followsDefaultFormat, sourceTopic: _, ...own } = definition;
+    const { accumulates: _accumulates, followsDefaultFormat, sourceTopic: _, ...own } = definition;
     const type = own.type ?? defaultStoreType;
     // As in Kafka Streams, `defaultStoreFormat` applies only to stores on disk.
     const hasHeaders = followsDefaultFormat === true && defaultStoreFormat === "headers" && type !== "memory";

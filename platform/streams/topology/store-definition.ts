@@ -10,6 +10,8 @@ type Undecided<Options> = Options extends unknown
       readonly value: Serde<unknown> | null;
       /** Whether the store has the format of the option `defaultStoreFormat`, as the stores of tables do. */
       readonly followsDefaultFormat?: true;
+      /** Whether it has the results of `count` or `aggregate`, to which repeated input would be added again. */
+      readonly accumulates?: boolean;
       /** The topic from which the store is restored, if it has no changelog because it is a table of this topic. */
       readonly sourceTopic?: string;
     }
@@ -24,6 +26,7 @@ interface CustomStoreDefinition {
   readonly key: Serde<unknown> | null;
   readonly value: Serde<unknown> | null;
   readonly logging?: boolean | Readonly<Record<string, string>>;
+  readonly accumulates?: boolean;
   readonly type?: undefined;
   readonly caching?: false;
   readonly sourceTopic?: string;

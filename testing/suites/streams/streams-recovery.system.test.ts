@@ -187,11 +187,7 @@ test.for(["exactly_once_v2", "at_least_once"] as const)(
     const topology = builder.build();
     for (const round of [1, 2]) {
       await cluster.producer().send({ topic: name, key: "k", value: "v" });
-      await using app = newApp(topology, name, {
-        processingGuarantee,
-        restoreOffsets: "always",
-        stateDirectory: join(directory, `${round}`),
-      });
+      await using app = newApp(topology, name, { processingGuarantee, stateDirectory: join(directory, `${round}`) });
       await app.start();
       await expect.poll(() => counts.length, patiently).toBeGreaterThanOrEqual(round);
       await app.close();

@@ -140,7 +140,7 @@ export function threadParts(topology: Topology, streams: KafkaStreamsOptions, pl
   const { taskTimeoutMs } = options;
   const missingTopics = new MissingTopics({ admin, clock, logger, taskTimeoutMs });
   const blockMsMax = Math.min(Math.max(taskTimeoutMs, blockMsRange[0]), blockMsRange[1]);
-  const copies = offsetCopiesOf(streams, client, parts.list, { admin, ends, clock, logger });
+  const copies = offsetCopiesOf(streams, client, parts.list, definition, { admin, ends, clock, logger });
   const repartitionTopics = parts.list.flatMap((part) => (part.group.repartitionSources ?? []).map(({ name }) => name));
   const copiesRecords = (streams.deadLetterTopic ?? streams.droppedRecordsTopic) !== undefined;
   const producing = {
@@ -298,6 +298,7 @@ function offsetCopiesOf(
   streams: KafkaStreamsOptions,
   client: ClientOptions,
   parts: readonly TaskPart[],
+  { stores }: Topology["definition"],
   shared: Pick<OffsetCopiesOptions, "admin" | "ends" | "clock" | "logger">,
 ): OffsetCopies {
   const changelogs = parts.flatMap(({ group }) => group.changelogTopics ?? []).map(({ name }) => name);
@@ -308,6 +309,7 @@ function offsetCopiesOf(
     lostInputHandler: streams.lostInputHandler,
     restores: streams.restoreOffsets,
     changelogs,
+    accumulates: [...stores.values()].some(({ accumulates, logging }) => accumulates === true && logging !== false),
     replicationFactor: streams.replicationFactor,
     topicSettings: streams.topicSettings,
     newReader: () => new Consumer({ ...reading, isolationLevel: "read_committed", autoOffsetReset: "earliest" }),
