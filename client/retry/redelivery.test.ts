@@ -63,12 +63,23 @@ test.each([
 });
 
 test("a handler that has turned out to read offsets gets only the letters that a user has sent to its group", async () => {
-  const { handle } = worker(({ offset }) => offset);
+  const { handle } = worker(({ offset, value: _value }) => offset);
   const asked = failedMessage(place, { ...origin, redelivery: "true" });
   expect(await handle(asked)).toBe(40);
   handle(failedMessage({ ...place, topic: "orders" }, {}));
   await expect(handle(asked)).rejects.toThrow(RedeliveryRefused);
   expect(await handle(letter)).toBe(40);
+});
+
+test("a letter that a new worker has skipped for its offset returns, and the next one does not reach the handler", async () => {
+  const skip = vi.fn(({ offset, partition }: Message) => [partition, offset]);
+  const { handle } = worker(skip);
+  const asked = failedMessage(place, { ...origin, redelivery: "true" });
+  await expect(handle(asked)).rejects.toThrow(RedeliveryRefused);
+  await expect(handle(asked)).rejects.toThrow(RedeliveryRefused);
+  expect(skip).toHaveBeenCalledOnce();
+  expect(await worker(skip, true).handle(asked)).toEqual([2, 40]);
+  expect(await worker(() => "done").handle(asked)).toBe("done");
 });
 
 test("a record that does not come from one of the worker's topics fails", async () => {

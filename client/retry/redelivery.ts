@@ -33,6 +33,7 @@ export type Place = Pick<FailureOrigin, "topic" | "partition" | "offset">;
 /** Another attempt would not help, so the message becomes a dead letter again at once. */
 export class RedeliveryRefused extends Error {}
 
+const placeFields = ["topic", "partition", "offset"];
 const choice = "set retry.redelivery to false if it uses offsets as positions, and otherwise to true";
 const oldOffsetText = `the handler has read the old offset of a replayed letter; ${choice}`;
 const positionsText =
@@ -55,7 +56,8 @@ export function withOriginalPlaces<Context>(
       hasWarned = true;
     };
     // The letter may be older than the handler's first read of an offset.
-    const isMisdirected = offsetWatch.isRead && message.header(failureHeaderNames.redelivery) !== undefined;
+    const isByDefault = isWanted === undefined && message.header(failureHeaderNames.redelivery) !== undefined;
+    const isMisdirected = isByDefault && offsetWatch.isRead;
     const isAccepted = isWanted ?? !(hasSought() || isMisdirected);
     // A refusal must come before the handler, or the next replay would repeat what the handler had already done.
     if (!isAccepted) {
@@ -63,13 +65,19 @@ export function withOriginalPlaces<Context>(
       warn(text);
       throw new RedeliveryRefused(text);
     }
-    const placed = placedAt(message, origin, () => {
-      if (isWanted === undefined) warn(oldOffsetText);
-      return offset;
+    const read = new Set<string>();
+    const placed = placedAt(message, origin, (name) => {
+      if (name === "offset" && isWanted === undefined) warn(oldOffsetText);
+      read.add(name);
     });
     running.add(origin);
     try {
-      return await handler(placed, context);
+      const result = await handler(placed, context);
+      // A worker that has just started does not know its handler. One that has read only the place has skipped the letter.
+      const isSkipped = read.has("offset") && [...read].every((name) => placeFields.includes(name));
+      if (!isByDefault || !isSkipped) return result;
+      offsetWatch.isRead = true;
+      throw new RedeliveryRefused(positionsText);
     } finally {
       running.delete(origin);
     }
@@ -88,12 +96,12 @@ export function isRedeliveredCommit({ offset, partition, topic }: Place, running
 }
 
 /** The run still needs the real place for its commits, so the message itself is not changed. */
-function placedAt(message: Message, origin: FailureOrigin, readOffset: () => number): Message {
+function placedAt(message: Message, origin: FailureOrigin, onRead: (name: string) => void): Message {
   return new Proxy(message, {
     get(target, name) {
-      if (name === "offset") return readOffset();
+      if (typeof name === "string") onRead(name);
       if (name === loggedOffsetKey) return origin.offset;
-      if (name === "topic" || name === "partition") return origin[name];
+      if (name === "topic" || name === "partition" || name === "offset") return origin[name];
       const value: unknown = Reflect.get(target, name);
       return typeof value === "function" ? value.bind(target) : value;
     },
