@@ -48,10 +48,15 @@ export function causeAmong<Share extends HeapShare>(
 /**
  * Returns the work that may have filled the heap although the estimates do not show it: they cannot see that a string
  * keeps a longer one alive from which it was cut. Such work grows, and it or its owner has at least `bytesMin`.
+ * `isUrgent` means that the process is about to end, so that the smallest growth counts.
  */
-export function suspectAmong<Share extends HeapShare>(shares: readonly Share[], bytesMin: number): Share | undefined {
+export function suspectAmong<Share extends HeapShare>(
+  shares: readonly Share[],
+  bytesMin: number,
+  isUrgent: boolean,
+): Share | undefined {
   const isSuspect = (share: Share): boolean =>
-    share.grownBytes > noisePart * share.bytes &&
+    share.grownBytes > (isUrgent ? 0 : noisePart * share.bytes) &&
     (share.owner === null ? share.bytes : ownersBytes(shares, share)) >= bytesMin;
   return greatest(shares.filter(isSuspect), ({ grownBytes }) => grownBytes);
 }

@@ -98,6 +98,20 @@ test("a job that holds much more than its estimate is stopped, and not a larger 
   expect(stopped).toEqual([1]);
 });
 
+test("a large state that hardly grows, but keeps ever more alive, is stopped before the heap overflows", () => {
+  const { bytes, checkAll, grow, stopped } = heapWith([550, 7]);
+  checkAll();
+  grow(0, 11, 40);
+  expect([stopped, bytes.other]).toEqual([[0], 400]);
+});
+
+test("a job with a wrong estimate is also stopped while another one ends", () => {
+  const { grow, stopped } = heapWith([100, 0, 0]);
+  grow(1, 1000);
+  grow(2, 8, 19);
+  expect(stopped).toEqual([1, 2]);
+});
+
 test.each([
   ["a query fails, and not the larger job of another user", true, 2],
   ["a job gets the room of the user who has the most", false, 1],

@@ -89,8 +89,8 @@ export class SharedHeap {
     if (cause !== undefined) {
       heap.collect();
       if (this.#isAbove((isWaiting ? collectedShare : fullShare) - dueShare)) this.#stop(cause.user);
-    } else if (!isWaiting) {
-      const suspect = suspectAmong(shares, suspectShareMin * heap.bytesMax);
+    } else {
+      const suspect = suspectAmong(shares, suspectShareMin * heap.bytesMax, this.#isAbove(lastShare));
       if (suspect !== undefined) this.#examine(suspect.user);
     }
   }
@@ -103,7 +103,9 @@ export class SharedHeap {
     heap.collect();
     if (!this.#isAbove(fullShare)) return;
     if (this.#fullBytes !== null && this.#isAbove(share)) return this.#stop(suspect);
-    this.#fullBytes ??= heap.oldBytes();
+    // Only the suspect's growth is explained now. A job that grows slowly must keep what it has added.
+    if (this.#fullBytes !== null) return void this.#users.set(suspect, suspect.measureHeap());
+    this.#fullBytes = heap.oldBytes();
     this.#noteSizes();
   }
 
