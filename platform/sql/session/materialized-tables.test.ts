@@ -330,7 +330,10 @@ test.each(["PARTITIONED BY (k)", "WITH ('sink.rolling-policy.file-size' = '1MB')
   async (clauses) => {
     const { run, seen, warnings } = await gatewayOn();
     await run(create(clauses));
-    expect([seen(), warnings]).toEqual(["no topic", [expect.stringContaining("is a view")]]);
+    expect([seen(), warnings]).toEqual([
+      "no topic",
+      [expect.stringMatching(/is a view.* without (PARTITIONED BY|the option 'sink.rolling\S+')\.$/)],
+    ]);
     expect(await run(create(clauses), "SHOW MATERIALIZED TABLES")).toEqual(["m"]);
   },
 );

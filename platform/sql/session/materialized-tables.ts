@@ -22,10 +22,10 @@ import { doubtsOf, type LiveSession } from "./live/live-session.ts";
 import {
   type Definition,
   definitionText,
-  isOnlyForView,
   type PlannedTable,
   planTable,
   topicOf,
+  viewClausesOf,
 } from "./live/table-definition.ts";
 import type { TableJobs } from "./live/table-jobs.ts";
 import { noteOf, storedTableOf, withNote } from "./live/table-note.ts";
@@ -36,8 +36,11 @@ import { deletedInput } from "./topic-doubts.ts";
 /** How long a statement waits for its table's rows. */
 const fillMsMax = 10_000;
 
-export const viewWarning =
-  "This materialized table is a view: it stores nothing, and lacks input that has expired. To store it, drop it, and create it without PARTITIONED BY, watermarks, computed or metadata columns, and options other than its formats.";
+export function viewWarning(definition: Definition): string {
+  const clauses = viewClausesOf(definition);
+  const how = clauses.length > 0 ? `without ${clauses.join(" and ")}` : "again";
+  return `This materialized table is a view: it stores nothing, and lacks input that has expired. To store it, drop it, and create it ${how}.`;
+}
 
 export class MaterializedTables {
   readonly #live: LiveSession;
@@ -70,7 +73,7 @@ export class MaterializedTables {
           `The topic ${job.name} belongs to ${pathText(noteOf(job.definition).path)}. Write that name, or choose another.`,
         );
       if (statement.kind === "createMaterializedTable")
-        return job === undefined && isOnlyForView(statement) ? null : this.#create(statement, path, job);
+        return job === undefined && viewClausesOf(statement).length > 0 ? null : this.#create(statement, path, job);
       if (job === undefined) return null;
       if (statement.kind === "showCreate") return this.#show(job);
       await this.#live.guard?.alter(job, null);

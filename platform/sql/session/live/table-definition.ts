@@ -57,13 +57,15 @@ export function definitionText(path: ObjectPath, definition: Definition): string
   ].join("");
 }
 
-/** Whether the definition has a clause that only a view can take. */
-export function isOnlyForView({ options, partitionedBy, schema }: Definition): boolean {
-  return (
-    partitionedBy.length + schema.watermarks.length > 0 ||
-    schema.columns.some(({ metadata, type }) => type === null || metadata !== null) ||
-    [...options.keys()].some((option) => !allowedOption.test(option))
-  );
+/** The clauses of the definition that only a view can take. */
+export function viewClausesOf({ options, partitionedBy, schema }: Definition): string[] {
+  const hasDerivedColumn = schema.columns.some(({ metadata, type }) => type === null || metadata !== null);
+  return [
+    ...(partitionedBy.length > 0 ? ["PARTITIONED BY"] : []),
+    ...(schema.watermarks.length > 0 ? ["WATERMARK"] : []),
+    ...(hasDerivedColumn ? ["computed or metadata columns"] : []),
+    ...[...options.keys()].filter((option) => !allowedOption.test(option)).map((option) => `the option '${option}'`),
+  ];
 }
 
 function refuseUnsupported({ name, options, startMode }: Definition, path: ObjectPath, { session }: LiveSession): void {
