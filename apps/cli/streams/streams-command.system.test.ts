@@ -1,3 +1,4 @@
+// Not bundled, because the command loads a TypeScript program.
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -19,7 +19,7 @@ export const testFile = /(?<!\.long)\.(test|golden|sim)\.ts$/;
 export const systemTestFile = /\.system\.test\.ts$/;
 /** Every test depends on these without importing them. */
 export const commonFile =
-  /^(package(-lock)?\.json|vitest\.config\.ts|testing\/support\/(test-setup|plain-exports|bundl[\w-]+)\.ts)$/;
+  /^(package(-lock)?\.json|vitest\.config\.ts|testing\/skips\.txt|testing\/support\/(test-setup|test-reporter|cpu-time-setup|plain-exports|bundl[\w-]+)\.ts)$/;
 /** The distances of tests that do not import a changed file. They rank with those that import it directly, or nearly. */
 const sameFolderDistance = 1;
 const suiteDistance = 2;

@@ -1,6 +1,14 @@
 // Decides which checks a set of changed files can affect.
 import { shuffled } from "../seeded/seeds.ts";
-import { type AffectedTests, commonFile, importDistanceMax, isBelow, productFile, testFile } from "./affected.ts";
+import {
+  type AffectedTests,
+  commonFile,
+  importDistanceMax,
+  isBelow,
+  isCode,
+  productFile,
+  testFile,
+} from "./affected.ts";
 import { distancesFrom } from "./import-graph.ts";
 import type { Check } from "./steps.ts";
 
@@ -33,6 +41,10 @@ export class Change {
 
   affects(check: Check): boolean {
     return this.#distanceTo(check) !== unaffected;
+  }
+
+  get hasProductCode(): boolean {
+    return this.files.some((file) => isCode(file) && !isTestCode(file));
   }
 
   /** Whether a file of the check itself has changed, or what only such checks cover, such as `deploy`. */

@@ -27,9 +27,9 @@ test("another clone sees when a check last ran and where it passed, and an empty
   expect(history.lastRunOf(check.name)).toEqual({ endedMs: 0 });
 });
 
-test("a failure voids the earlier pass, but not its time", () => {
-  history.record(check, bad, "second");
-  expect(history.lastRunOf(check.name)).toEqual({ endedMs: 20, time });
+test("a failure voids the earlier pass, and keeps its seed", () => {
+  history.record(check, bad, "second", 7);
+  expect(history.lastRunOf(check.name)).toEqual({ endedMs: 20, failedSeed: 7, time });
 });
 
 test.each([good, bad])("a run on uncommitted changes leaves the pass as it is", (result) => {

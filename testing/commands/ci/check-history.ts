@@ -4,6 +4,7 @@ import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type CheckTime, recordedTimes } from "../../support/recorded-times.ts";
 import { cacheDir } from "../compat/runner/cache.ts";
+import type { ExpectedTime } from "./schedule.ts";
 import type { Check } from "./steps.ts";
 
 export interface Pass {
@@ -17,6 +18,8 @@ export interface LastRun {
   readonly endedMs: number;
   /** This is absent unless the last run on a commit has passed. */
   readonly pass?: Pass;
+  /** The seed of the last run on a commit, if that has failed. */
+  readonly failedSeed?: number;
   /** The time of the last run that passed. */
   readonly time?: CheckTime;
 }
@@ -51,12 +54,13 @@ export class CheckHistory {
   }
 
   /** The times of these checks on this machine, or else those of the repository. A new check has none. */
-  timesOf(checks: readonly Check[]): Map<string, CheckTime> {
+  timesOf(checks: readonly Check[]): Map<string, ExpectedTime> {
     const recorded = recordedTimes();
-    const times = new Map<string, CheckTime>();
+    const times = new Map<string, ExpectedTime>();
     for (const { name } of checks) {
-      const time = this.lastRunOf(name).time ?? recorded.get(name);
+      const time = this.lastRunOf(name).time;
       if (time !== undefined) times.set(name, time);
+      else if (recorded.has(name)) times.set(name, { ...recorded.get(name)!, isFirstRun: true });
     }
     return times;
   }
@@ -65,14 +69,20 @@ export class CheckHistory {
    * `commit` is null if the run has tested uncommitted changes, which neither proves nor refutes any commit. A failure
    * to write is only printed, because it must not change a run's verdict.
    */
-  record({ command, name }: Check, { cpuSeconds, failed, passed, seconds }: CheckResult, commit: string | null): void {
+  record(
+    { command, name }: Check,
+    { cpuSeconds, failed, passed, seconds }: CheckResult,
+    commit: string | null,
+    seed?: number,
+  ): void {
     const file = this.#fileOf(name);
     try {
-      let { pass, time } = this.lastRunOf(name);
+      let { failedSeed, pass, time } = this.lastRunOf(name);
       if (commit !== null) pass = failed === 0 ? { commit, command, caseCount: passed } : undefined;
+      if (commit !== null) failedSeed = failed === 0 ? undefined : seed;
       if (failed === 0) time = { seconds, cpuSeconds };
       mkdirSync(this.#folder, { recursive: true });
-      writeFileSync(`${file}.${process.pid}`, JSON.stringify({ endedMs: this.#wallMs(), pass, time }));
+      writeFileSync(`${file}.${process.pid}`, JSON.stringify({ endedMs: this.#wallMs(), pass, failedSeed, time }));
       renameSync(`${file}.${process.pid}`, file);
     } catch (error) {
       console.warn(`The run of ${name} could not be remembered: ${error}`);

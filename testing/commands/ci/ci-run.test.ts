@@ -38,7 +38,7 @@ async function simulate(checks: readonly Timed[], limitSeconds?: number) {
       await new Promise<void>((end) => ends.push({ at: now + seconds, end }));
       const timedOut = needed > seconds;
       const output = job.map(({ name }) => fileLine(name)).join("");
-      return resultOf(job, { code: Number(timedOut), output, seconds, timedOut });
+      return { ...resultOf(job, { code: Number(timedOut), output, seconds, timedOut }), seed: 7 };
     },
   };
   const run = new CiRun(host, checks, limitSeconds);
@@ -51,7 +51,7 @@ async function simulate(checks: readonly Timed[], limitSeconds?: number) {
   }
   await ended;
   const { failures, open: omitted, rows } = run;
-  const report = (mayOmit: boolean) => reportOf({ rows, failures, omitted, mayOmit, notes: [], seed: 7 });
+  const report = (mayOmit: boolean) => reportOf({ rows, failures, omitted, mayOmit, notes: [] });
   return { starts: starts.join(" "), recorded, now, report };
 }
 

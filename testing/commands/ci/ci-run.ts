@@ -10,7 +10,7 @@ export interface RunHost {
   readonly history: Pick<CheckHistory, "record" | "timesOf">;
   /** The time since .ci/run began, before it installed anything. */
   elapsedSeconds(): number;
-  runJob(job: Job, deadlineSeconds: number): Promise<JobResult>;
+  runJob(job: Job, deadlineSeconds: number): Promise<JobResult & { readonly seed: number }>;
   /** The commit that is being tested. It is null once the working tree has differed from it. */
   testedCommit(): Promise<string | null>;
   say(line: string): void;
@@ -83,15 +83,15 @@ export class CiRun {
     const hungSeconds = isNightly ? nightlySecondsMax : hungSecondsOf(job, this.#times) * this.#slowdown();
     const deadlineSeconds = Math.max(1, Math.min(hungSeconds, this.#limitSeconds - host.elapsedSeconds()));
     host.say(`start  ${nameOf(job)}`);
-    const { output, reasons, results, seconds } = await host.runJob(job, deadlineSeconds);
+    const { output, reasons, results, seconds, seed } = await host.runJob(job, deadlineSeconds);
     const commit = await host.testedCommit();
     for (const [at, check] of job.entries()) {
       this.rows.push({ ...results[at]!, check, commit });
       // A nightly run has the name of its slice, but takes far longer.
-      if (!isNightly) host.history.record(check, results[at]!, commit);
+      if (!isNightly) host.history.record(check, results[at]!, commit, seed);
     }
     const failed = job.filter((_, at) => results[at]!.failed > 0);
-    if (failed.length > 0) this.failures.push({ checks: failed, reasons });
+    if (failed.length > 0) this.failures.push({ checks: failed, reasons, seed });
     if (failed.length > 0 || isNightly) host.say(output.trimEnd().split("\n").slice(-outputLinesMax).join("\n"));
     host.say(`${failed.length > 0 ? `FAIL   ${nameOf(failed)}` : `ok     ${nameOf(job)}`}, ${Math.round(seconds)} s`);
     host.say(this.#progress());

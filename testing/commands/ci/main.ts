@@ -74,11 +74,13 @@ const host: RunHost = {
   say,
   elapsedSeconds: () => (Date.now() - startedMs) / 1000,
   async runJob(job, deadlineSeconds) {
-    const env = { BLUMFELD_SEED: String(seed) };
+    // A new commit has a new seed, with which a failure could vanish although nothing has fixed it.
+    const [jobSeed = seed] = form === "all" ? job.flatMap(({ name }) => history.lastRunOf(name).failedSeed ?? []) : [];
+    const env = { BLUMFELD_SEED: String(jobSeed) };
     const result = await runJob(job, { cwd: projectDir, env, deadlineMs: deadlineSeconds * 1000 });
     mkdirSync(logsDir, { recursive: true });
     for (const { name } of job) writeFileSync(join(logsDir, `${name.replaceAll("/", "--")}.log`), result.output);
-    return result;
+    return { ...result, seed: jobSeed };
   },
   async testedCommit() {
     if ((await cleanCommit()) !== commit) isUnchanged = false;
@@ -105,7 +107,9 @@ function planOfAll(): Promise<Plan> {
   const listed = checks.filter(({ isForRelease }) => values.release === true || isForRelease !== true);
   return completePlan(listed, history, async (passed) => {
     const changed = await filesChangedSince(passed);
-    return changed === null ? null : changeOf(changed);
+    const change = changed === null ? null : changeOf(changed);
+    // Nearly every check runs most of the product, and a release must not rely on the lists of folders.
+    return values.release === true && change?.hasProductCode === true ? null : change;
   });
 }
 
@@ -157,7 +161,7 @@ function report(plan: Plan, run: CiRun, hasEnded: boolean): boolean {
     notes.push(`The run took ${Math.round(host.elapsedSeconds())} s. Its logs are in ${relative(".", logsDir)}.`);
   const rows = [...(plan.earlier ?? []), ...run.rows];
   const mayOmit = hasEnded && plan.limitSeconds !== undefined;
-  const { hasPassed, text } = reportOf({ rows, failures: run.failures, omitted, mayOmit, notes, seed });
+  const { hasPassed, text } = reportOf({ rows, failures: run.failures, omitted, mayOmit, notes });
   say(text);
   return hasPassed;
 }

@@ -34,7 +34,7 @@ export function plainPlan(checks: readonly Check[], change: Change, seed: number
 
 /**
  * `.ci/run all`: every check whose last pass does not hold for this commit.
- * @param changeSince Returns null for a commit that this clone does not have.
+ * @param changeSince Returns null for a commit none of whose passes holds.
  */
 export async function completePlan(
   checks: readonly Check[],

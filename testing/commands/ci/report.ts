@@ -11,6 +11,7 @@ export interface Row extends CheckResult {
 export interface Failure {
   readonly checks: readonly Check[];
   readonly reasons: readonly string[];
+  readonly seed: number;
 }
 
 export interface Findings {
@@ -21,7 +22,6 @@ export interface Findings {
   /** Whether the run has a time limit, and has come to its end. Otherwise each omitted check is a failure. */
   readonly mayOmit: boolean;
   readonly notes: readonly string[];
-  readonly seed: number;
 }
 
 const columns = ["seconds", "cpuSeconds", "passed", "failed"] as const;
@@ -58,13 +58,13 @@ function omissionsOf(omitted: readonly Check[]): string[] {
 }
 
 export function reportOf(findings: Findings): { readonly text: string; readonly hasPassed: boolean } {
-  const { failures, mayOmit, notes, omitted, rows, seed } = findings;
+  const { failures, mayOmit, notes, omitted, rows } = findings;
   const failedCount = totalOf(rows, "failed") + (mayOmit ? 0 : omitted.length);
   const lines = [
     ...omissionsOf(omitted),
     ...tableOf(rows),
     // A viewer may show only the end of a long output.
-    ...failures.flatMap(({ checks, reasons }) => [
+    ...failures.flatMap(({ checks, reasons, seed }) => [
       `\nFailed: ${namesOf(checks)}`,
       ...reasons,
       ...checks.map(({ command }) => `The whole check: export BLUMFELD_SEED=${seed}; ${command}`),

@@ -4,7 +4,12 @@ import type { Check } from "./steps.ts";
 
 /** What one process runs: one check, or several files of system tests, which share the loaded modules. */
 export type Job = readonly Check[];
-export type Times = ReadonlyMap<string, CheckTime>;
+export type Times = ReadonlyMap<string, ExpectedTime>;
+
+export interface ExpectedTime extends CheckTime {
+  /** Whether the time is from another machine. The check may then have to download and build its programs first. */
+  readonly isFirstRun?: boolean;
+}
 
 const systemJobSecondsMax = 180;
 /** The times of a check that was never measured. */
@@ -23,15 +28,18 @@ export function sumOf(checks: readonly Check[], times: Times, key: keyof CheckTi
   return checks.reduce((sum, check) => sum + timeOf(check, times)[key], 0);
 }
 
-/** A job that runs for longer has hung. The margin is for downloads on a new machine. */
+const isFirstRun = (job: Job, times: Times): boolean =>
+  job.some(({ name }) => !times.has(name) || times.get(name)!.isFirstRun === true);
+
+/** A job that runs for longer has hung. */
 export function hungSecondsOf(job: Job, times: Times): number {
-  return job.every(({ name }) => times.has(name)) ? 600 + 3 * sumOf(job, times) : 2400;
+  return (isFirstRun(job, times) ? 1800 : 600) + 3 * sumOf(job, times);
 }
 
 /** A job that is cut off fails its run. So it starts only if so much time is left. */
 export function reservedSecondsOf(job: Job, times: Times): number {
-  const margin = job[0]!.stage === "system" || job[0]!.stage === "seeded" ? 90 : 180;
-  return margin + 2 * sumOf(job, times);
+  const installSeconds = job[0]!.stage === "system" || job[0]!.stage === "seeded" ? 60 : 330;
+  return 90 + (isFirstRun(job, times) ? installSeconds : 0) + 2 * sumOf(job, times);
 }
 
 /** The first of the waiting checks that fits, with further files if it is a system test. It is empty if none fits. */

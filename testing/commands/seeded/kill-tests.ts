@@ -11,6 +11,8 @@ export interface KillTest {
   readonly ciSeed: number;
 }
 
+const clientFolders = ["client/producer", "client/consumer"];
+
 export const killTests: readonly KillTest[] = [
   {
     name: "crash",
@@ -21,14 +23,20 @@ export const killTests: readonly KillTest[] = [
   },
   {
     name: "streams-kills",
-    folders: ["platform/streams", "platform/state"],
+    folders: ["platform/streams", "platform/state", ...clientFolders],
     short: "streams-kills --orders 12000 --instances 2 --partitions 4 --kills 4 --kill-every 0.3 --minutes 5",
     full: "streams-kills",
     ciSeed: 1,
   },
   {
     name: "sql-kills",
-    folders: ["platform/sql/jobs", "platform/sql/connectors/kafka"],
+    folders: [
+      "platform/sql/jobs",
+      "platform/sql/connectors/kafka",
+      "platform/sql/operators",
+      "platform/state",
+      ...clientFolders,
+    ],
     short: "sql-kills --faults 4 --minutes 5",
     full: "sql-kills",
     ciSeed: 1,
@@ -49,7 +57,7 @@ export const killTests: readonly KillTest[] = [
   },
   {
     name: "exactly-once",
-    folders: [...groupFolders, "client/producer", "client/consumer"],
+    folders: [...groupFolders, ...clientFolders],
     short: "exactly-once --records 20000 --kills 3 --kill-every 1 --messages 20 --minutes 5",
     full: "exactly-once",
     ciSeed: 1,
@@ -79,21 +87,21 @@ export const killTests: readonly KillTest[] = [
   },
   {
     name: "world",
-    folders: ["platform/service", "platform/connect", "platform/mqtt", "apps/cli/services", "testing/commands/world"],
+    folders: ["platform", "client", "apps/cli/services"],
     short: "world --events days,crash",
     full: "world --long --events days,tear,abort,freeze,grow,lose,password",
     ciSeed: 1,
   },
   {
     name: "world-switches",
-    folders: ["platform/standby", "apps/cli/standby", "testing/commands/world/disasters"],
+    folders: ["platform/standby", "apps/cli/standby"],
     short: "world --events return,reclaim",
     full: "world --long --events switch,return,force,reclaim",
     ciSeed: 2,
   },
   {
     name: "world-restores",
-    folders: ["platform/standby", "platform/sql/failover", "apps/cli/standby", "testing/commands/world/disasters"],
+    folders: ["platform/standby", "platform/sql/failover", "apps/cli/standby"],
     short: "world --events rebuild,rewind,rehearse,wipe,takeover",
     full: "world --long --events rebuild,rewind,rehearse,wipe,takeover",
     ciSeed: 2,

@@ -1,9 +1,9 @@
-// A few seeds of the lake's simulation. `npm run check -- sim lake` runs many.
+// Shows that the lake's simulation reaches a merge of files. `npm run check -- sim lake` runs many seeds.
 import { expect, test } from "vitest";
 import { runLakeSeed } from "./lake-sim.ts";
 
-test.each([1, 2, 6])("after every commit the table equals the topic at its offsets, with seed %i", async (seed) => {
-  const { failure, trace } = await runLakeSeed(seed);
+test("after every commit the table equals the topic at its offsets, also after a merge", async () => {
+  const { failure, trace } = await runLakeSeed(1);
   expect(failure).toBeNull();
   expect(trace).toContain("a.one: replace");
 });
