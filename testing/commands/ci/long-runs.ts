@@ -210,7 +210,7 @@ export const longRuns: readonly LongRun[] = [
     name: "rolling-upgrade",
     folders: [...replicationFolders, "broker/metadata", "broker/ownership"],
     sources: inCompat("mixed"),
-    full: compat("rolling-upgrade rolling-upgrade-0.3"),
+    full: compat("rolling-upgrade rolling-upgrade-0.4 rolling-upgrade-0.3"),
     slice: compat("rolling-upgrade"),
   },
   {

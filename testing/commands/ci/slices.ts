@@ -50,7 +50,7 @@ export const furtherSlices: Readonly<Record<string, readonly Slice[]>> = {
     ["mixed-joins", compat(mixedJoins)],
     ["mixed-tools", compat(mixedTools)],
   ],
-  "rolling-upgrade": [["rolling-upgrade-0.3"]],
+  "rolling-upgrade": [["rolling-upgrade-0.4"], ["rolling-upgrade-0.3"]],
   formats: [
     ["formats-kafka", compat("formats-kafka-dynamic formats-kafka-storage-static formats-kafka-storage-dynamic")],
     ["formats-ours", compat("formats-storage-static formats-start-static formats-start-dynamic")],
@@ -82,7 +82,8 @@ export const furtherSlices: Readonly<Record<string, readonly Slice[]>> = {
 /** These slices belong to the release's list, although others of their long runs check behaviour. */
 const releaseSlices = new Set([
   // They repeat a suite with another version or layout.
-  ...["cdc-postgres", "formats-kafka", "formats-ours", "rolling-upgrade-0.3", "bucket-kafka-tools", "bucket-franz-go"],
+  ...["cdc-postgres", "formats-kafka", "formats-ours", "bucket-kafka-tools", "bucket-franz-go"],
+  ...["rolling-upgrade-0.4", "rolling-upgrade-0.3"],
   // They gain from fresh seeds, which the hunt gives them.
   ...["sql-queries", "streams-topologies"],
 ]);
