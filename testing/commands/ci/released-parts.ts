@@ -18,6 +18,8 @@ const foldersByData: Readonly<Record<Case["data"], readonly string[]>> = {
   defaults: platform("connect", "sql", "ksql", "streams"),
   outbox: ["client/database", "apps/cli/project", ...platform("connect", "connectors/postgres-cdc")],
   positions: ["client", "apps/operations/partitions"],
+  programs: ["client", "core/model", "apps/cli", ...platform("connect", "streams", "sql", "standby")],
+  "way-back": ["host/disk", "apps/operations", ...platform("sql", "state")],
   encrypted: ["platform/standby", "apps/cli/standby"],
 };
 

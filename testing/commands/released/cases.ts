@@ -8,7 +8,10 @@ const dataOfFormat5 = ["job-folders", "job-topics", "defaults", "outbox", "posit
 
 export interface Case {
   readonly format: keyof typeof releasedCommits;
-  readonly data: (typeof dataUpToFormat3 | typeof dataOfFormat4 | typeof dataOfFormat5)[number];
+  readonly data:
+    | (typeof dataUpToFormat3 | typeof dataOfFormat4 | typeof dataOfFormat5)[number]
+    | "programs"
+    | "way-back";
   readonly count: 1 | 3;
   readonly how: Ending;
   /** Whether it runs only if its part or its format is named, because it takes long. */
@@ -19,12 +22,15 @@ export const allCases: readonly Case[] = [
   ...(["cleanly", "by kill -9"] as const).flatMap((how): Case[] => [
     ...dataOfFormat5.map((data): Case => ({ format: 5, data, count: 1, how })),
     ...dataOfFormat4.map((data): Case => ({ format: 4, data, count: 1, how })),
+    { format: 4, data: "way-back", count: 1, how },
     { format: 2, data: "platform", count: 1, how },
     { format: 3, data: "services", count: 1, how },
     { format: 3, data: "machine", count: 1, how },
     { format: 1, data: "broker", count: 3, how },
     { format: 1, data: "broker", count: 1, how },
   ]),
+  { format: 5, data: "way-back", count: 1, how: "cleanly" },
+  ...([4, 5] as const).map((format): Case => ({ format, data: "programs", count: 1, how: "cleanly" })),
   // A release also stores the data of the formats before its own. To save time, that is opened only after a kill.
   { format: 3, data: "platform", count: 1, how: "by kill -9", isOnRequest: true },
   { format: 3, data: "broker", count: 1, how: "by kill -9" },

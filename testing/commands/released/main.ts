@@ -15,6 +15,8 @@ import { platformPlan } from "./platform/plan.ts";
 import { fillPlatform, resumeAndDamage, resumePlatform } from "./platform/platform.ts";
 import { Site } from "./platform/site.ts";
 import { outboxPlan, positionsPlan } from "./positions/plans.ts";
+import { runPrograms } from "./programs/run-programs.ts";
+import { goBackAndForward } from "./programs/way-back.ts";
 import { releasedBuild, releasedCommits } from "./release.ts";
 import { servicesPlan } from "./services/plan.ts";
 import { noticesPlan, rebuildsPlan, teamsPlan } from "./work/plans.ts";
@@ -29,7 +31,8 @@ Fills directories with each release, opens them with the current build and compa
                               (a backup and a standby), notices, teams (with secrets), rebuilds, job-folders (SQL's large
                               groups and materialized tables), job-topics (the same without the gateway's folder),
                               defaults (work that names no guarantee), outbox (needs PostgreSQL), positions (replays
-                              and a repartitioning) or encrypted (a backup)
+                              and a repartitioning), encrypted (a backup), programs (that rely on the release's
+                              behaviour) or way-back (to the release, and a second upgrade)
   --nodes 1|3                 only with so many nodes
   --stop cleanly|killed       only after such an end
   --sample FILE               instead writes the archive that a test opens, of the first case that the options select
@@ -56,8 +59,10 @@ const laneCount = 3;
 
 const newRoot = (): string => mkdtempSync(join(tmpdir(), "blumfeld-released-"));
 
-async function upgrade({ count, data, how }: Case, build: string, root: string): Promise<Outcome> {
+async function upgrade({ count, data, format, how }: Case, build: string, root: string): Promise<Outcome> {
   if (data === "broker") return upgradeBroker(count, how, build, root);
+  if (data === "programs") return runPrograms(format, build, root);
+  if (data === "way-back") return goBackAndForward(how, build, root);
   await using site = await Site.prepare(root, plans[data]);
   const lineCount = await fillPlatform(site, build, how);
   return { lineCount, wrong: await (how === "cleanly" ? resumeAndDamage(site) : resumePlatform(site)) };
@@ -81,6 +86,7 @@ async function passes(one: Case, build: string): Promise<boolean> {
 /** Fills a directory with the build of a release. Returns the arguments that tell tar what belongs into the sample. */
 async function fillSample({ data }: Case, build: string, root: string): Promise<string[]> {
   if (data === "broker") return fillBrokerSample(build, root);
+  if (data === "programs" || data === "way-back") throw new Error(`${data} has no sample; choose other data`);
   await using site = await Site.prepare(root, plans[data]);
   await fillPlatform(site, build, "cleanly");
   // Logs, settings and locks have paths, ports and process ids of the machine that wrote the sample.
