@@ -28,7 +28,7 @@ import { JobApplier } from "./job-applier.ts";
 import { programScript, readJobScript, writeJobScript } from "./job-script.ts";
 import type { LiveSession, PlannedJob } from "./live/live-session.ts";
 import type { TableJobs } from "./live/table-jobs.ts";
-import { MaterializedTables, viewWarning } from "./materialized-tables.ts";
+import { MaterializedTables } from "./materialized-tables.ts";
 import { RemoteCatalogs } from "./remote-catalogs.ts";
 import { jobColumns, type SessionPlan } from "./result.ts";
 import { ResultSink } from "./result-sink.ts";
@@ -222,7 +222,7 @@ export class LocalRunner implements StatementRunner {
     if (!("start" in planned)) {
       if (mode !== "plan" || statement.kind === "createCatalog") await this.#remote.store(statement);
       if (!this.#materialized || statement.kind !== "createMaterializedTable") return planned;
-      return { ...planned, warnings: [...(planned.warnings ?? []), viewWarning(statement)] };
+      return { ...planned, warnings: [...(planned.warnings ?? []), this.#materialized.viewWarning] };
     }
     try {
       if (mode !== "off") return await this.#applier.apply(planned.job, planned.describe(), mode === "plan");

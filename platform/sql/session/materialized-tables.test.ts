@@ -325,14 +325,14 @@ test("what a table cannot do is refused, and changes nothing", async () => {
   expect(seen()).toBe(running);
 });
 
-test.each(["PARTITIONED BY (k)", "WITH ('sink.rolling-policy.file-size' = '1MB')"])(
+test.each(["PARTITIONED BY (k)", "REFRESH_MODE = FULL", "WITH ('sink.rolling-policy.file-size' = '1MB')"])(
   "a new table with %s is a view, and says so",
   async (clauses) => {
     const { run, seen, warnings } = await gatewayOn();
     await run(create(clauses));
     expect([seen(), warnings]).toEqual([
       "no topic",
-      [expect.stringMatching(/is a view.* without (PARTITIONED BY|the option 'sink.rolling\S+')\.$/)],
+      [expect.stringMatching(/is a view.* (PARTITIONED BY|the option 'sink.rolling|streams has no end)/)],
     ]);
     expect(await run(create(clauses), "SHOW MATERIALIZED TABLES")).toEqual(["m"]);
   },

@@ -22,6 +22,7 @@ import { doubtsOf, type LiveSession } from "./live/live-session.ts";
 import {
   type Definition,
   definitionText,
+  onlyForView,
   type PlannedTable,
   planTable,
   topicOf,
@@ -36,13 +37,9 @@ import { deletedInput } from "./topic-doubts.ts";
 /** How long a statement waits for its table's rows. */
 const fillMsMax = 10_000;
 
-export function viewWarning(definition: Definition): string {
-  const clauses = viewClausesOf(definition);
-  const how = clauses.length > 0 ? `without ${clauses.join(" and ")}` : "again";
-  return `This materialized table is a view: it stores nothing, and lacks input that has expired. To store it, drop it, and create it ${how}.`;
-}
-
 export class MaterializedTables {
+  /** Why the last statement has left its table to the session, as a view. */
+  #viewReason = "";
   readonly #live: LiveSession;
   readonly #jobs: TableJobs;
   /** The tables of the script that is being applied, by their topics. Its plan needs them before they exist. */
@@ -56,6 +53,7 @@ export class MaterializedTables {
   /** Call this before each statement. Returns null if the session has to run the statement itself. */
   async execute(statement: Statement): Promise<Execution | null> {
     const { catalogs, statementSet } = this.#live.session.state;
+    this.#viewReason = "";
     this.#publish();
     this.#refuseWriting(statement);
     const isAbout =
@@ -73,12 +71,17 @@ export class MaterializedTables {
           `The topic ${job.name} belongs to ${pathText(noteOf(job.definition).path)}. Write that name, or choose another.`,
         );
       if (statement.kind === "createMaterializedTable")
-        return job === undefined && viewClausesOf(statement).length > 0 ? null : this.#create(statement, path, job);
+        return job === undefined ? this.#createNew(statement, path) : this.#create(statement, path, job);
       if (job === undefined) return null;
       if (statement.kind === "showCreate") return this.#show(job);
       await this.#live.guard?.alter(job, null);
       return statement.kind === "alterMaterializedTable" ? this.#alter(statement, job) : this.#drop(job);
     });
+  }
+
+  /** The warning for a CREATE MATERIALIZED TABLE that the session has run itself. */
+  get viewWarning(): string {
+    return `This materialized table is a view: it stores nothing, and lacks input that has expired. To store it, drop it and create it again. ${this.#viewReason}`.trim();
   }
 
   /** What the reader of this table should know, if it is a materialized one. */
@@ -144,12 +147,23 @@ export class MaterializedTables {
     return fixedExecution([{ name: "result", type: stringType }], [[text]]);
   }
 
-  async #create(definition: Definition, path: ObjectPath, job: RunningJob | undefined): Promise<Execution> {
-    const { catalogs, settings } = this.#live.session.state;
-    if (job === undefined) {
-      catalogs.database(path);
-      return this.#define(definition, undefined);
+  /** Returns null if the table can only be a view. */
+  async #createNew(definition: Definition, path: ObjectPath): Promise<Execution | null> {
+    this.#live.session.state.catalogs.database(path);
+    const clauses = viewClausesOf(definition);
+    if (clauses.length > 0) {
+      this.#viewReason = `Omit ${clauses.join(" and ")}.`;
+      return null;
     }
+    return this.#define(definition, undefined).catch((error: Error) => {
+      if (!("isOnlyForView" in error)) throw error;
+      this.#viewReason = `First remove this obstacle: ${error.message}`;
+      return null;
+    });
+  }
+
+  async #create(definition: Definition, path: ObjectPath, job: RunningJob): Promise<Execution> {
+    const { settings } = this.#live.session.state;
     refuseDropped(job);
     if (definition.orAlter || applyModeOf(settings) !== "off") return this.#define(definition, job);
     if (definition.ifNotExists) return doneExecution();
@@ -162,8 +176,10 @@ export class MaterializedTables {
     const login = await this.#login();
     const cluster = login ? { "bootstrap.servers": login.data.bootstrapServers } : this.#live.cluster;
     if (cluster === undefined)
-      throw runError(
-        "A materialized table is stored in the cluster, for which this session has no login. Let the gateway ask for logins, or write CREATE VIEW.",
+      throw onlyForView(
+        runError(
+          "A materialized table is stored in the cluster, for which this session has no login. Let the gateway ask for logins, or write CREATE VIEW.",
+        ),
       );
     if (old !== undefined) await guard?.describe(old);
     const planned = await planTable(definition, cluster, this.#live, () => this.#publish());

@@ -7,7 +7,9 @@ import { allChecks } from "./checks.ts";
 import { changedPlan, completePlan, plainPlan } from "./plans.ts";
 import { type Check, judges } from "./steps.ts";
 
-const [near, middle, far] = ["near.system.test.ts", "middle.system.test.ts", "far.system.test.ts"];
+const near = "near.system.test.ts";
+const middle = "middle.system.test.ts";
+const far = "far.system.test.ts";
 const checks = allChecks([near, middle, far, "quick.test.ts"], true);
 const helper = "testing/support/helper.ts";
 const importers = new Map([[helper, [far, "testing/commands/compat/mqtt/run.ts"]]]);

@@ -57,6 +57,9 @@ export function definitionText(path: ObjectPath, definition: Definition): string
   ].join("");
 }
 
+/** Marks a refusal that does not hold for a view. A new table then becomes one, as every table did in release 0.4. */
+export const onlyForView = (error: Error): Error => Object.assign(error, { isOnlyForView: true });
+
 /** The clauses of the definition that only a view can take. */
 export function viewClausesOf({ options, partitionedBy, schema }: Definition): string[] {
   const hasDerivedColumn = schema.columns.some(({ metadata, type }) => type === null || metadata !== null);
@@ -150,21 +153,28 @@ export async function planTable(
     onMode();
     return planResult(definition, live);
   };
+  const refuseBatch = async (error: Error): Promise<never> => {
+    const [streaming] = await Promise.allSettled([planIn("streaming")]);
+    const isEndless = streaming.status === "fulfilled" && sourcesOf(streaming.value, live, false).length > 0;
+    throw isEndless ? onlyForView(error) : error;
+  };
   try {
     settings.set("pipeline.name", topicOf(path));
     const ownMs = (settings.has(checkpointSetting) && readJobSettings(settings).checkpointIntervalMs) || null;
     settings.set(checkpointSetting, `${ownMs ?? checkpointMsFor(freshnessMs)} ms`);
     const streaming = refreshMode === "FULL" ? null : await planIn("streaming");
     const isFull = streaming === null || (refreshMode === null && sourcesOf(streaming, live, false).length === 0);
-    const plan = isFull ? await planIn("batch") : streaming;
+    const plan = isFull ? await planIn("batch").catch(refuseBatch) : streaming;
     const queryText = withFullNames(definition.queryText, (each) => catalogs.complete({ path: each, at }));
     const result = withAnyKey(resultTableOf({ ...definition, queryText }, plan, live), plan);
     const planned = await planFilling(path, { ...result, table: inTopic(result.table, topicOf(path), cluster) }, live);
     const misfits = sourcesOf(planned.job.plan, live, !isFull).join(", ");
     if (isFull && misfits !== "")
-      throw invalid(
-        `REFRESH_MODE = FULL needs tables with an end, unlike ${misfits}. Omit it, or set 'scan.bounded.mode'.`,
-        at,
+      throw onlyForView(
+        invalid(
+          `REFRESH_MODE = FULL needs tables with an end, unlike ${misfits}. Omit it, or set 'scan.bounded.mode'.`,
+          at,
+        ),
       );
     const statement = definitionText(path, { ...definition, queryText });
     const script = withNote(planned.job.script!, { path, statement, isFull, freshnessMs, state: "active" });
