@@ -88,7 +88,7 @@ export class KGroupedTable<K, V> {
     stepsOf: (calls: Calls) => readonly [add: AggregateStep, subtract: AggregateStep],
   ): KTable<K, R> {
     const plan = this.plan;
-    const store = tableStore(plan, "KTABLE-AGGREGATE-", options as never, inherited);
+    const store = { ...tableStore(plan, "KTABLE-AGGREGATE-", options as never, inherited), accumulates: true };
     const parent = this.#repartitioned(store.name);
     const name = plan.nameOr(options.name, prefix);
     const node = new AggregatedTable(

@@ -123,7 +123,7 @@ export class OffsetCopies {
     const mayBeginAnew = restores === undefined ? !accumulates || beginsAtEnd : restores === "expired";
     if (isDeleted && mayBeginAnew) {
       const text = "the group's offsets were deleted, so the tasks begin where their offset reset policy says";
-      const cost = `; the state already has that input, so sums count it twice. To begin without the state, use blum streams reset, or rebuild the query`;
+      const cost = `; the state already has that input, so sums count it twice. To begin without the state, use blum streams reset, or rebuild the query; to continue after a deletion, set restoreOffsets to "always"`;
       logger.warn(fields, changelogs.length === 0 || beginsAtEnd ? text : text + cost);
       return null;
     }

@@ -97,8 +97,8 @@ export interface KafkaStreamsOptions extends StreamsOptions, ClientOptions {
   readonly startOffsets?: readonly PartitionOffset[];
   /**
    * When a task whose group has no offset continues at the copy that the application keeps in a topic. With "expired",
-   * a user can delete the group in order to begin again. With "never", no copy is kept. Default: "always" if a stream
-   * has a `count` or an `aggregate` and the input would not begin at "latest", otherwise "expired".
+   * a user can delete the group in order to begin again. With "never", no copy is kept. Default: "always" if the topology
+   * has a `count`, an `aggregate` or a grouped table, and the input would not begin at "latest", otherwise "expired".
    */
   readonly restoreOffsets?: "always" | "expired" | "never";
   /**
