@@ -41,8 +41,8 @@ test("the methods of a letter run on the real message, which has the private fie
 });
 
 test("by default, reading the old offset warns once, but logging it does not", async () => {
-  const reader = worker((message) => [message.offset, message.offset]);
-  expect(await reader.handle(letter)).toEqual([40, 40]);
+  const reader = worker((message) => [message.offset, message.value, message.offset]);
+  expect(await reader.handle(letter)).toEqual([40, letter.value, 40]);
   expect(reader.warn.mock.calls).toEqual([[{ groupId: "billing", ...origin }, expect.stringContaining("has read")]]);
   const logger = worker((message) => Reflect.get(message, loggedOffsetKey));
   expect(await logger.handle(letter)).toBe(40);
@@ -65,10 +65,16 @@ test.each([
 test("a handler that has turned out to read offsets gets only the letters that a user has sent to its group", async () => {
   const { handle } = worker(({ offset, value: _value }) => offset);
   const asked = failedMessage(place, { ...origin, redelivery: "true" });
-  expect(await handle(asked)).toBe(40);
   handle(failedMessage({ ...place, topic: "orders" }, {}));
   await expect(handle(asked)).rejects.toThrow(RedeliveryRefused);
   expect(await handle(letter)).toBe(40);
+});
+
+test("a handler that has read one letter's old offset gets no further letter by default", async () => {
+  const { handle } = worker(({ offset, value: _value }) => offset);
+  const asked = failedMessage(place, { ...origin, redelivery: "true" });
+  await handle(asked);
+  await expect(handle(asked)).rejects.toThrow(RedeliveryRefused);
 });
 
 test("a letter that a new worker has skipped for its offset returns, and the next one does not reach the handler", async () => {
@@ -78,6 +84,7 @@ test("a letter that a new worker has skipped for its offset returns, and the nex
   await expect(handle(asked)).rejects.toThrow(RedeliveryRefused);
   await expect(handle(asked)).rejects.toThrow(RedeliveryRefused);
   expect(skip).toHaveBeenCalledOnce();
+  await expect(handle(letter)).rejects.toThrow(RedeliveryRefused);
   expect(await worker(skip, true).handle(asked)).toEqual([2, 40]);
   expect(await worker(() => "done").handle(asked)).toBe("done");
 });

@@ -35,7 +35,7 @@ export class RedeliveryRefused extends Error {}
 
 const placeFields = ["topic", "partition", "offset"];
 const choice = "set retry.redelivery to false if it uses offsets as positions, and otherwise to true";
-const oldOffsetText = `the handler has read the old offset of a replayed letter; ${choice}`;
+const oldOffsetText = `the handler has read the old offset of a replayed letter, and may have skipped it; ${choice}`;
 const positionsText =
   "a worker that calls seek or reads offsets may skip a letter for its old offset, so the next replay sends this one to all groups; set retry.redelivery to true if the worker expects old offsets";
 const unwantedText = "the worker has retry.redelivery set to false; the next replay sends this letter to all groups";
@@ -67,17 +67,18 @@ export function withOriginalPlaces<Context>(
     }
     const read = new Set<string>();
     const placed = placedAt(message, origin, (name) => {
-      if (name === "offset" && isWanted === undefined) warn(oldOffsetText);
       read.add(name);
+      if (name !== "offset" || isWanted !== undefined) return;
+      offsetWatch.isRead = true;
+      warn(oldOffsetText);
     });
     running.add(origin);
     try {
       const result = await handler(placed, context);
       // A worker that has just started does not know its handler. One that has read only the place has skipped the letter.
       const isSkipped = read.has("offset") && [...read].every((name) => placeFields.includes(name));
-      if (!isByDefault || !isSkipped) return result;
-      offsetWatch.isRead = true;
-      throw new RedeliveryRefused(positionsText);
+      if (isWanted === undefined && isSkipped) throw new RedeliveryRefused(positionsText);
+      return result;
     } finally {
       running.delete(origin);
     }

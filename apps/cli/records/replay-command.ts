@@ -106,6 +106,7 @@ async function replay(io: CliIo, deadLetter: string, flags: ReplayFlags): Promis
     onOtherGroups(topic, groups) {
       for (const group of groups) otherGroups.add(group);
       io.error(`warning: these groups also read ${topic}, and get the records too: ${plainText(groups.join(", "))}\n`);
+      io.error("A worker with retry.redelivery set to true gets its future dead letters alone.\n");
     },
   });
   report(io, flags, { topic: deadLetter, sent, skipped, otherGroups: [...otherGroups] }, () => {

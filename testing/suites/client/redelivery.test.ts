@@ -246,12 +246,19 @@ test("a handler that commits a letter's offset does not move its group back", sl
   expect(committed).toMatchObject([{ offset: 2 }]);
 });
 
-test("a handler that only reads a letter's offset gets it, with a warning", slow, async () => {
+test("a handler that logs a letter's offset beside its work gets it, with a warning", slow, async () => {
   const deadLetter = await replayed("logs", "a");
-  const offsets: number[] = [];
-  await handle(member("logs", "logs"), 1, { retry: { deadLetter }, eachMessage: ({ offset }) => offsets.push(offset) });
-  expect([offsets, await waiting(deadLetter)]).toEqual([[0], []]);
+  const lines: string[] = [];
+  const eachMessage = ({ offset, value }: Message) => lines.push(`${offset} ${value}`);
+  await handle(member("logs", "logs"), 1, { retry: { deadLetter }, eachMessage });
+  expect([lines, await waiting(deadLetter)]).toEqual([["0 a"], []]);
   expect(client.logger.lines.join()).toContain("has read the old offset");
+});
+
+test("a letter of which the handler reads only the offset waits for the next replay", slow, async () => {
+  const deadLetter = await replayed("passes", "a");
+  await handle(member("passes", "passes"), 1, { retry: { deadLetter }, eachMessage: ({ offset }) => offset });
+  expect(await waiting(deadLetter)).toEqual([expect.stringContaining("may skip a letter")]);
 });
 
 test("a worker that keeps its own positions returns a letter without calling its handler", slow, async () => {
