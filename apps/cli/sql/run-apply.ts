@@ -71,7 +71,7 @@ export function scriptStepOf(step: Step, current?: Pick<ListedJob, "error" | "st
   };
 }
 
-/** Asks the gateway for a script's plan. It prints and changes nothing. */
+/** Asks the gateway for a script's plan. It changes nothing, and prints only warnings that belong to no job. */
 export async function planSqlScript(io: CliIo, file: string | Script, flags: ApplyFlags): Promise<ScriptPlan> {
   const { carryOut, gateway, planned } = await planOf(io, file, flags);
   const jobs = await listJobs(gateway);
@@ -93,7 +93,7 @@ async function planOf(io: CliIo, file: string | Script, flags: ApplyFlags) {
   const gateway = await gatewayOf(io, flags);
   const settings = parsePairs("--set", flags.set);
   await requireOwnGateway(gateway);
-  const planned = await runScript(gateway, script, { ...settings, "blumfeld.apply": "plan" });
+  const planned = await runScript(gateway, script, { ...settings, "blumfeld.apply": "plan" }, (text) => warn(io, text));
   async function carryOut(): Promise<Step[]> {
     const steps = await runScript(gateway, script, { ...settings, "blumfeld.apply": "run" });
     for (const step of steps)
@@ -137,20 +137,25 @@ async function runScript(
   gateway: GatewayClientOptions,
   script: Script,
   settings: Record<string, string>,
+  onWarning?: (warning: string) => void,
 ): Promise<Step[]> {
   const client = await GatewayClient.open(gateway, settings);
   const steps: Step[] = [];
+  /** Those of statements that start no job, such as a materialized table that is only a view. */
+  const warnings = new Set<string>();
   try {
     for (const { start, text } of placedStatements(script.text))
       try {
         for await (const page of client.run(text))
           if (page.columns[1]?.name === "action") steps.push(...page.rows.map(({ fields }) => stepOf(fields)));
+          else for (const warning of page.warnings ?? []) warnings.add(warning);
       } catch (error) {
         throw statementFailure(text, error, { script, start });
       }
   } finally {
     await client.close();
   }
+  for (const warning of warnings) onWarning?.(warning);
   return steps;
 }
 

@@ -81,7 +81,7 @@ export class MaterializedTables {
 
   /** The warning for a CREATE MATERIALIZED TABLE that the session has run itself. */
   get viewWarning(): string {
-    return `This materialized table is a view: it stores nothing, and lacks input that has expired. To store it, drop it and create it again. ${this.#viewReason}`.trim();
+    return `This materialized table is a view: it stores nothing, lacks input that has expired, and ends with the session unless its catalog is stored. To store it, drop it and create it again. ${this.#viewReason}`.trim();
   }
 
   /** What the reader of this table should know, if it is a materialized one. */

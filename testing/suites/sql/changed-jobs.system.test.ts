@@ -155,3 +155,9 @@ test("the gateway ends a rebuild without its client, even after a restart", { ti
   gateway = await startGateway();
   expect(await liveJobs("fees")).toHaveLength(1);
 });
+
+test("a script's materialized table that can only be a view is named with its reason", async () => {
+  const script = "CREATE MATERIALIZED TABLE mistyped WITH ('fromat' = 'json') AS SELECT 1 AS n;";
+  const { code, error } = await blum(script, "apply", "-");
+  expect([code, error]).toEqual([0, expect.stringMatching(/is a view.*the option 'fromat'/)]);
+});
