@@ -119,7 +119,8 @@ describe("PostgresCdc on a real database", { timeout: 360_000 }, () => {
     });
     await client.query("UPDATE goods SET n = -1 WHERE id = 50");
     const fourth = await run(config, third.offsets);
-    expect(shown(fourth.records)).toEqual(["r 1", "r 2", "u 50"]);
+    // A blocking snapshot reads the rows in the order of their pages, which the updates have changed.
+    expect(shown(fourth.records).join()).toMatch(/^(r 1,r 2|r 2,r 1),u 50$/);
   });
 
   test("signals arrive although the settings do not choose their table, and the marks of a snapshot can be deleted", async () => {

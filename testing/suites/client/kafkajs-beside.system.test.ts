@@ -3,7 +3,7 @@
 import * as ours from "@blumfeld/kafkajs";
 import { startBroker } from "blumfeld";
 import fc from "fast-check";
-import * as theirs from "kafkajs";
+import theirs from "kafkajs";
 import { expect, test } from "vitest";
 import { until } from "../../support/waiting.ts";
 

@@ -2,7 +2,7 @@
 // the same kind of error with bad ones.
 import * as ours from "@blumfeld/kafkajs";
 import { type RunningBroker, startBroker } from "blumfeld";
-import * as theirs from "kafkajs";
+import theirs from "kafkajs";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { authority } from "../security/certificates.ts";
 

@@ -2,7 +2,7 @@
 // refused requests.
 import * as ours from "@blumfeld/kafkajs";
 import { type RunningBroker, startBroker } from "blumfeld";
-import * as theirs from "kafkajs";
+import theirs from "kafkajs";
 import { afterAll, beforeAll, expect, test } from "vitest";
 
 const retry = { initialRetryTime: 20, maxRetryTime: 100, retries: 3 };
