@@ -31,7 +31,9 @@ const referenceCases: Check = {
 
 function killCheck({ ciSeed, folders, name, short }: KillTest): Check {
   const command = check(`${short} --seed ${ciSeed}`);
-  return { stage: "kills", name, command, folders, sources: [folderOfCommand(short)] };
+  // A world has some 20 processes that are never idle, and clocks that run faster. Beside another check, it times out.
+  const isAlone = short.startsWith("world ");
+  return { stage: "kills", name, command, folders, sources: [folderOfCommand(short)], isAlone };
 }
 
 /** `files` are all files of the project. */

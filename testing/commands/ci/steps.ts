@@ -12,7 +12,7 @@ export interface Check {
   readonly folders?: readonly string[];
   /** The folders and files of the check's own code. */
   readonly sources?: readonly string[];
-  /** Whether it measures the machine or needs fixed ports, so that no other check may run beside it. */
+  /** Whether it needs the whole machine or fixed ports, so that no other check may run beside it. */
   readonly isAlone?: boolean;
   /** Whether a run with a time limit has it in any case. */
   readonly isInEveryRun?: boolean;
