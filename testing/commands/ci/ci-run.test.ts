@@ -58,7 +58,7 @@ async function simulate(checks: readonly Timed[], limitSeconds?: number) {
 test.each([
   [20, "a@0 b@0 c@10 d@10 e@20"],
   [10, "a@0 b@0 c@0 d@10 e@10"],
-  [0, "a@0 b@0 c@0 d@0 e@10"],
+  [0, "a@0 b@0 c@0 d@10 e@10"],
 ])("checks that take %i CPU seconds in 10 seconds start as %s", async (cpuSeconds, starts) => {
   expect(await simulate([..."abcde"].map((name) => check(name, 10, { cpuSeconds })))).toMatchObject({ starts });
 });

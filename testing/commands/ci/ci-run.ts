@@ -3,7 +3,7 @@ import type { CheckHistory } from "./check-history.ts";
 import type { Failure, Row } from "./report.ts";
 import { type JobResult, nameOf } from "./run-job.ts";
 import { canStart, hungSecondsOf, type Job, nextJob, reservedSecondsOf, sumOf, type Times } from "./schedule.ts";
-import { type Check, installation, needsInstallation } from "./steps.ts";
+import { type Check, installation, waitsForInstallation } from "./steps.ts";
 
 export interface RunHost {
   readonly coreCount: number;
@@ -30,9 +30,9 @@ export class CiRun {
 
   /** The checks start in their order. One that still runs at the age `limitSeconds` fails. */
   constructor(host: RunHost, checks: readonly Check[], limitSeconds = Number.POSITIVE_INFINITY) {
-    // The installation runs beside the source and seeded checks.
+    // The installation runs beside the source and seeded checks. Without system tests, each check fetches its own servers.
     const at = checks.findIndex(({ stage }) => stage !== "test");
-    this.#checks = checks.some(needsInstallation) ? checks.toSpliced(at, 0, installation) : checks;
+    this.#checks = checks.some(({ stage }) => stage === "system") ? checks.toSpliced(at, 0, installation) : checks;
     this.#host = host;
     this.#times = host.history.timesOf(this.#checks);
     this.#limitSeconds = limitSeconds;
@@ -60,7 +60,7 @@ export class CiRun {
   #nextJob(running: readonly Check[]): Job {
     const isInstalling = running.includes(installation);
     const waiting = this.open.filter(
-      (check) => !running.includes(check) && !(isInstalling && needsInstallation(check)),
+      (check) => !running.includes(check) && !(isInstalling && waitsForInstallation(check)),
     );
     const leftSeconds = (this.#limitSeconds - this.#host.elapsedSeconds()) / this.#slowdown();
     const fits = (job: Job) => job[0]!.isInEveryRun === true || reservedSecondsOf(job, this.#times) <= leftSeconds;

@@ -15,8 +15,11 @@ const systemJobSecondsMax = 180;
 /** The times of a check that was never measured. */
 const newFileTime = { seconds: 15, cpuSeconds: 12 };
 const newCheckTime = { seconds: 240, cpuSeconds: 190 };
-/** A check that mostly waits still needs a core in bursts, and its timeouts assume that it gets one. */
-const loadMin = 0.6;
+/**
+ * A check that mostly waits still needs a core in bursts. And one that was measured on busy cores seems to need less than
+ * it does, so without this bound each run would start more at once than the last.
+ */
+const loadMin = 0.75;
 /** The loads are averages, so some more work is needed to keep the cores busy. */
 const loadPerCore = 1.1;
 

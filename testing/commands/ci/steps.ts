@@ -40,7 +40,8 @@ export const installation: Check = {
   isInEveryRun: true,
 };
 
-export const needsInstallation = ({ stage }: Check): boolean => ["kills", "released", "system", "long"].includes(stage);
+export const waitsForInstallation = ({ stage }: Check): boolean =>
+  ["kills", "released", "system", "long"].includes(stage);
 
 /** A time zone with an offset of minutes, and a locale with other digit groups and its own rules for upper case. */
 const unusualPlace = "TZ=Pacific/Chatham LANG=tr_TR.UTF-8";
