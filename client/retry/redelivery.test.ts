@@ -4,6 +4,7 @@ import { clientError } from "../base/errors.ts";
 import { loggedOffsetKey } from "../base/logged-offset.ts";
 import type { Message } from "../consumer/message.ts";
 import { failedMessage } from "../test-support/fake-clients.ts";
+import { failureHeaderNames, redeliveryHeaders } from "./failure-headers.ts";
 import { OffsetWatch } from "./offset-watch.ts";
 import { isRedeliveredCommit, type Place, RedeliveryRefused, readRefusal, withOriginalPlaces } from "./redelivery.ts";
 
@@ -87,6 +88,17 @@ test("a letter that a new worker has skipped for its offset returns, and the nex
   await expect(handle(letter)).rejects.toThrow(RedeliveryRefused);
   expect(await worker(skip, true).handle(asked)).toEqual([2, 40]);
   expect(await worker(() => "done").handle(asked)).toBe("done");
+});
+
+test("a letter keeps its worker's wish unless a user has chosen the group", () => {
+  const asked = { headers: [{ key: failureHeaderNames.redelivery, value: "true" }] } as unknown as Message;
+  expect(redeliveryHeaders(asked, "orders", false)).toEqual([[failureHeaderNames.redelivery, "true"]]);
+  expect(redeliveryHeaders(asked, "orders", true)).toEqual([]);
+});
+
+test("a worker that has chosen redelivery gets its messages unwatched", () => {
+  const { handle } = worker((message) => Object.getOwnPropertyDescriptor(message, "offset"), true);
+  expect(handle(failedMessage({ ...place, topic: "orders" }, {}))).toMatchObject({ value: 3 });
 });
 
 test("a record that does not come from one of the worker's topics fails", async () => {
