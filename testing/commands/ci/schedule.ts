@@ -36,7 +36,9 @@ const isFirstRun = (job: Job, times: Times): boolean =>
 
 /** A job that runs for longer has hung. */
 export function hungSecondsOf(job: Job, times: Times): number {
-  return (isFirstRun(job, times) ? 1800 : 600) + 3 * sumOf(job, times);
+  // The last installation may have found everything in the cache, so its time says nothing about the next.
+  const mayInstall = job[0]!.stage === "install" || isFirstRun(job, times);
+  return (mayInstall ? 1800 : 600) + 3 * sumOf(job, times);
 }
 
 /** A job that is cut off fails its run. So it starts only if so much time is left. */
