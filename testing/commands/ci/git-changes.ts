@@ -58,6 +58,12 @@ export async function cleanCommit(): Promise<string | null> {
   return (await isClean()) ? git("rev-parse", "HEAD") : null;
 }
 
+/** Whether the tracked files are still those of the commit. Checks make other files for a while, as VitePress does. */
+export async function isStillAt(commit: string): Promise<boolean> {
+  const changes = await git("--no-optional-locks", "status", "--porcelain", "--untracked-files=no");
+  return changes === "" && (await git("rev-parse", "HEAD")) === commit;
+}
+
 /** The files in which the last commit differs from another, or null if this clone does not have that one. */
 export async function filesChangedSince(commit: string): Promise<string[] | null> {
   if (!(await succeeds("cat-file", "-e", `${commit}^{commit}`))) return null;

@@ -13,7 +13,15 @@ import { Change } from "./change.ts";
 import { CheckHistory } from "./check-history.ts";
 import { allChecks } from "./checks.ts";
 import { CiRun, type RunHost } from "./ci-run.ts";
-import { cleanCommit, committedChanges, filesChangedSince, git, ownChanges, rememberPassed } from "./git-changes.ts";
+import {
+  cleanCommit,
+  committedChanges,
+  filesChangedSince,
+  git,
+  isStillAt,
+  ownChanges,
+  rememberPassed,
+} from "./git-changes.ts";
 import { importersByFile } from "./import-graph.ts";
 import { allLongRuns } from "./long-runs.ts";
 import { changedPlan, completePlan, type Plan, plainPlan } from "./plans.ts";
@@ -83,7 +91,7 @@ const host: RunHost = {
     return { ...result, seed: jobSeed };
   },
   async testedCommit() {
-    if ((await cleanCommit()) !== commit) isUnchanged = false;
+    if (!(await isStillAt(commit))) isUnchanged = false;
     return isUnchanged ? commit : null;
   },
 };
