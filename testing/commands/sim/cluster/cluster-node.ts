@@ -205,6 +205,8 @@ export class ClusterNode {
       },
       (error: unknown) => {
         process.failure ??= error;
+        // A node is checked after its events, and one whose start was refused at once has had none.
+        world.at(0, process, () => {});
       },
     );
   }

@@ -49,8 +49,6 @@ export class Stage {
       if (this.areClientsHeld)
         for (const client of this.#parts.clients.processes.values())
           client.pausedUntilMs = world.nowMs + 2 * lookEveryMs;
-      // Nodes are checked after events, and one whose start was refused has none of its own.
-      world.at(0, null, () => {});
       await world.runUntil(Math.min(endMs, world.nowMs + lookEveryMs));
       for (const { folder, text } of this.#knownDamage())
         if (!this.harmedFolders.has(folder)) throw new InvariantBroken(`a false alarm: ${text}`);
