@@ -454,6 +454,7 @@ async function openLogs(
     moveBytesPerSecond: () => settings.get("replica.alter.log.dirs.io.max.bytes.per.second"),
     cordonedDirectories: () => cordonedDirectories(settings),
     isGroupCommit: settings.get("blumfeld.log.group.commit.enable"),
+    syncsOnlyReplica: settings.get("blumfeld.log.only.replica.sync.enable"),
     cleaner: () => cleanerSettingsFrom(settings),
     intervals: {
       retentionMs: settings.get("log.retention.check.interval.ms"),

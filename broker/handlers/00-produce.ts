@@ -128,6 +128,7 @@ class Produce extends WheelTimer {
   private readonly shared: Shared;
   private readonly context: Context;
   private readonly acks: number;
+  private readonly isDurable: boolean;
   private readonly timeoutMs: number;
   private readonly transactionalId: string | null;
   private readonly responses: { name: string; topicId: Uuid; partitionResponses: ProducePartition[] }[] = [];
@@ -150,6 +151,7 @@ class Produce extends WheelTimer {
     this.shared = shared;
     this.context = context;
     this.acks = request.acks;
+    this.isDurable = request.isDurable;
     this.timeoutMs = request.timeoutMs;
     this.transactionalId = request.transactionalId;
   }
@@ -392,7 +394,8 @@ class Produce extends WheelTimer {
     const divide = isDivided ? this.parts.delayedDelivery.dividerOf(partition) : undefined;
     const { nowMs } = this.context;
     part.firstSequence = firstSequenceIn(partition.leaderLog, records);
-    const outcome = partition.append(records, { origin: "client", nowMs, verification, decompressed, divide });
+    const how = { origin: "client", nowMs, verification, decompressed, divide } as const;
+    const outcome = partition.append(records, how, this.isDurable);
     if (outcome.kind === "refused") {
       // The disk may have room again when the producer's next batch arrives, which must not overtake this one.
       const sequence = outcome.errorCode === ErrorCode.KAFKA_STORAGE_ERROR ? sequenceOf(records) : null;

@@ -5,7 +5,7 @@
 import { AssertionFailure, type Uuid } from "@blumfeld/core/base";
 import type { PartitionImage } from "@blumfeld/core/controller";
 import type { AppendOptions, AppendOutcome, DamagedRange, PartitionLog, ReadOptions } from "@blumfeld/core/log";
-import type { Offset } from "@blumfeld/core/model";
+import { batchIsTransactional, type Offset, transactionStateTopic } from "@blumfeld/core/model";
 import { ErrorCode } from "@blumfeld/core/protocol";
 import {
   type FollowerState,
@@ -186,15 +186,17 @@ export class Partition {
 
   /**
    * Appends as leader. The bytes are queued in the log and written at the end of this round of the event loop; `bytes` must not change until then. After the
-   * outcome "appended", call `wait` to learn when they are written or committed.
+   * outcome "appended", call `wait` to learn when they are written or committed. `isDurable`: the writer asks that they survive a power cut.
    */
-  append(bytes: Buffer, how: Omit<AppendOptions, "leaderEpoch">): AppendOutcome {
+  append(bytes: Buffer, how: Omit<AppendOptions, "leaderEpoch">, isDurable = false): AppendOutcome {
     const log = this.leaderLog;
+    const { logEndOffset } = log;
     const { divide, origin, nowMs, transactionVersion, verification, decompressed } = how;
     const { leaderEpoch } = this;
     const options = { divide, origin, nowMs, transactionVersion, verification, decompressed, leaderEpoch };
     const outcome = log.append(bytes, options);
     if (outcome.kind !== "appended") return outcome;
+    if (this.inSyncCount <= 1 && (isDurable || this.isOfTransaction(bytes, origin))) log.requireSync(logEndOffset);
     this.host.onAppend(this);
     this.uploads?.onAppend(bytes);
     if (origin === "client") {
@@ -202,6 +204,14 @@ export class Partition {
       this.traffic.recordsIn += outcome.lastOffset - outcome.firstOffset + 1;
     }
     return outcome;
+  }
+
+  /**
+   * A transaction is spread over several logs, and each of its steps relies on the one before. If a power cut kept a later
+   * step without an earlier one, it would be committed in part, or stay open for ever.
+   */
+  private isOfTransaction(bytes: Buffer, origin: AppendOptions["origin"]): boolean {
+    return origin !== "copy" && (batchIsTransactional(bytes, 0) || this.topic === transactionStateTopic);
   }
 
   /**

@@ -171,8 +171,8 @@ export class WriteTurn {
   }
 
   /**
-   * Flushes the partition's log, for group commit: one flush for all that was written to the log in this round of the event loop. Records that are written
-   * during a flush share the next one.
+   * Flushes the partition's log, if its records wait for that: one flush for all that was written to the log in this round of the event loop.
+   * Records that are written during a flush share the next one.
    */
   private async commitAsync(partition: Partition): Promise<void> {
     partition.isCommitting = true;

@@ -62,6 +62,11 @@ export interface ProducerOptions extends ClientOptions {
   readonly allowAutoTopicCreation?: boolean;
   /** The metadata of a topic is no longer refreshed after this long without a record for it. Default 300,000. */
   readonly metadataIdleMsMax?: number;
+  /**
+   * Whether a partition without another in-sync replica syncs the records to its disk before it acknowledges them, so that
+   * they survive a power cut. Transactions do that anyway. Apache Kafka ignores this. Default false.
+   */
+  readonly durable?: boolean;
   /** Sends records in transactions. A new producer with the same id fences the older one. */
   readonly transactionalId?: string;
   /** How long a transaction may take, in milliseconds. After that, the coordinator aborts it and fences its producer. Default 60,000. */
@@ -91,6 +96,7 @@ const producerOptionNames: Readonly<Record<Exclude<keyof ProducerOptions, keyof 
   rack: true,
   metadataIdleMsMax: true,
   allowAutoTopicCreation: true,
+  durable: true,
   transactionalId: true,
   transactionTimeoutMs: true,
   twoPhaseCommit: true,
@@ -98,6 +104,7 @@ const producerOptionNames: Readonly<Record<Exclude<keyof ProducerOptions, keyof 
 
 export interface ResolvedProducerOptions {
   readonly acks: number;
+  readonly isDurable: boolean;
   readonly idempotent: boolean;
   readonly idempotenceOptional: boolean;
   readonly batchBytes: number;
@@ -210,6 +217,7 @@ export function resolveProducerOptions(options: ProducerOptions): ResolvedProduc
   const transaction = resolveTransaction(options, blockMsMax);
   return {
     acks,
+    isDurable: options.durable === true,
     idempotent,
     idempotenceOptional: options.idempotenceOptional ?? false,
     batchBytes: Math.min(

@@ -414,9 +414,9 @@ export class Sender implements AccumulatorListener {
       }
       topic.partitionData.push({ index: batch.partition, records: batch.bytes });
     }
-    const { acks, requestTimeoutMs } = this.#options;
+    const { acks, isDurable, requestTimeoutMs } = this.#options;
     const transactionalId = this.transactions?.transactionalId ?? null;
-    const body = { transactionalId, acks, timeoutMs: requestTimeoutMs, topicData: [...topics.values()] };
+    const body = { transactionalId, acks, timeoutMs: requestTimeoutMs, topicData: [...topics.values()], isDurable };
     return { body, hasAllIds };
   }
 

@@ -61,7 +61,7 @@ export interface DeadLetterOptions extends ClientOptions {
 export async function* listDeadLetters(options: DeadLetterOptions): AsyncGenerator<DeadLetter> {
   const { deadLetter, failedGroup, groupId, signal, ...client } = options;
   await using admin = new Admin(client);
-  const sent = await SentLetters.read(admin, { deadLetter, failedGroup, groupId });
+  const sent = await SentLetters.read(admin, { client, deadLetter, failedGroup, groupId, signal });
   for await (const { letters } of waitingBatches(client, sent, signal)) yield* letters;
 }
 

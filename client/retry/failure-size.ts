@@ -94,7 +94,8 @@ export class CopyProducers {
     const isLarge = ({ keyLength, valueLength }: Message): boolean => keyLength + valueLength > mebibyte / 2;
     const compression = messages.some(isLarge) ? "gzip" : "none";
     const limits = { requestBytesMax: copyBytesMax, bufferBytes: copyBytesMax };
-    this.#producers[compression] ??= new Producer({ ...this.#options, ...limits, compression });
+    // The original's offset is committed next, and must not survive a power cut that takes the copy.
+    this.#producers[compression] ??= new Producer({ ...this.#options, ...limits, compression, durable: true });
     return this.#producers[compression];
   }
 

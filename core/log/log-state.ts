@@ -44,6 +44,9 @@ export class LogState {
   writtenEndOffset = 0 as Offset;
   highWatermark = 0 as Offset;
   recoveryPoint = 0 as Offset;
+  /** Until the device has everything below `syncEndOffset`, records from `syncStartOffset` on wait for it. */
+  private syncStartOffset = 0;
+  private syncEndOffset = 0;
   /**
    * True if the recovery point in the checkpoint file is higher than this log's. The file must then be rewritten before new records are written: after a crash,
    * a start would otherwise assume that these records are on the device.
@@ -196,8 +199,26 @@ export class LogState {
     });
   }
 
+  /** The end of the records in the file, without those that have to be on the device first. */
+  get settledEndOffset(): Offset {
+    const { recoveryPoint, writtenEndOffset } = this;
+    if (this.environment.isGroupCommit) return Math.min(writtenEndOffset, recoveryPoint) as Offset;
+    if (recoveryPoint >= this.syncEndOffset) return writtenEndOffset;
+    return Math.min(writtenEndOffset, Math.max(recoveryPoint, this.syncStartOffset)) as Offset;
+  }
+
+  /** Makes the records from `firstOffset` on, which were just appended, wait for the device. */
+  requireSync(firstOffset: Offset): void {
+    if (!this.environment.syncsOnlyReplica) return;
+    if (this.recoveryPoint >= this.syncEndOffset) this.syncStartOffset = firstOffset;
+    this.syncEndOffset = this.logEndOffset;
+  }
+
   /** Call this when the segments have been truncated to `offset`. */
   endAt(offset: Offset): void {
+    // The recovery point falls below, which must not make synced records wait again.
+    const isWaiting = this.recoveryPoint < this.syncEndOffset && this.syncStartOffset < offset;
+    this.syncEndOffset = isWaiting ? Math.min(this.syncEndOffset, offset) : 0;
     this.logEndOffset = this.writtenEndOffset = offset;
     // The truncation is not on the device yet, so after a power failure the segment may have its old end again. Lower the recovery point to the beginning of
     // the segment, so that recovery then checks all of it.

@@ -92,12 +92,9 @@ export class PartitionLog {
   get logEndOffset(): Offset {
     return this.state.logEndOffset;
   }
-  /**
-   * All records below this offset are in the file, and may be acknowledged and read. With group commit they count as written only once they are on the device.
-   */
+  /** The records below this offset may be acknowledged and read: they are in the file, or on the device if they need that. */
   get writtenEndOffset(): Offset {
-    const { writtenEndOffset, recoveryPoint, environment } = this.state;
-    return environment.isGroupCommit && recoveryPoint < writtenEndOffset ? recoveryPoint : writtenEndOffset;
+    return this.state.settledEndOffset;
   }
   get highWatermark(): Offset {
     return this.state.highWatermark;
@@ -134,10 +131,9 @@ export class PartitionLog {
   get hasPending(): boolean {
     return !this.pending.isEmpty;
   }
-  /** Only with group commit: true if records are written but not yet on the device. `commitAsync` flushes them. */
+  /** True if records wait for the device, with group commit or after `requireSync`. `commitAsync` flushes them. */
   get awaitsCommit(): boolean {
-    const { writtenEndOffset, recoveryPoint, environment } = this.state;
-    return environment.isGroupCommit && recoveryPoint < writtenEndOffset;
+    return this.state.settledEndOffset < this.state.writtenEndOffset;
   }
   /** True while a `writePendingAsync` is in progress. Truncating or closing the log must wait for it. */
   get isWriting(): boolean {
@@ -229,6 +225,11 @@ export class PartitionLog {
       noteFailure(this.state, error);
       return refusal(ErrorCode.KAFKA_STORAGE_ERROR, error.message);
     }
+  }
+
+  /** Makes the records from `firstOffset` on, which were just appended, count as written only once they are on the device. */
+  requireSync(firstOffset: Offset): void {
+    this.state.requireSync(firstOffset);
   }
 
   /** Writes the queued batches, with one system call for each segment. If it throws DiskError, none of them is in the log any more. */

@@ -18,6 +18,8 @@ export interface LogEnvironment {
   readonly producerIdExpirationMs: number;
   /** True with group commit (blumfeld.log.group.commit.enable): an append counts as written only once it is on the device. */
   readonly isGroupCommit: boolean;
+  /** Whether `PartitionLog.requireSync` has an effect (blumfeld.log.only.replica.sync.enable). */
+  readonly syncsOnlyReplica: boolean;
   /** The space of a log directory, which its logs ask before they write. */
   spaceOf(directory: string): LogSpace;
   /**
@@ -61,6 +63,7 @@ export function standaloneEnvironment(
     indexCache: new IndexCache(),
     producerIdExpirationMs: producerIdExpirationMsDefault,
     isGroupCommit: false,
+    syncsOnlyReplica: true,
     spaceOf: () => unlimitedSpace,
     removeAfterDelay: (paths, _delayMs, release) => {
       release?.();

@@ -25,6 +25,8 @@ export interface LogManagerOptions {
   readonly producerIdExpirationMs?: number | (() => number);
   /** Group commit: records count as written only once they are on the device. */
   readonly isGroupCommit?: boolean;
+  /** blumfeld.log.only.replica.sync.enable. Default: true. */
+  readonly syncsOnlyReplica?: boolean;
   /** The space of each directory. Default: no reserve, so logs write until the disk is full. */
   readonly spaceOf?: (directory: string) => LogSpace;
   readonly indexCacheBytesMax?: number;

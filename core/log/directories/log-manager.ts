@@ -106,6 +106,7 @@ export class LogManager {
         return typeof asked === "number" ? asked : asked();
       },
       isGroupCommit: options.isGroupCommit ?? false,
+      syncsOnlyReplica: options.syncsOnlyReplica ?? true,
       spaceOf: (path) => this.spaceOf(path),
       removeAfterDelay: (paths, delayMs, release) => {
         for (const [index, path] of paths.entries())

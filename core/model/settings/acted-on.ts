@@ -242,6 +242,7 @@ const logNames: readonly string[] = [
   "blumfeld.cores.port.step",
   "blumfeld.leader.demoted",
   "blumfeld.log.group.commit.enable",
+  "blumfeld.log.only.replica.sync.enable",
   "blumfeld.log.reserve.bytes",
   "blumfeld.clock.leap.delay.ms",
   "blumfeld.log.scrub.bytes.per.second",

@@ -167,6 +167,7 @@ export const nodeDefinitions = define({
   "blumfeld.cores.port.step": blumfeldOnly(int(1, low, atLeast(1))),
   "blumfeld.leader.demoted": blumfeldOnly(bool(false, medium)),
   "blumfeld.log.group.commit.enable": blumfeldOnly(bool(false, medium)),
+  "blumfeld.log.only.replica.sync.enable": blumfeldOnly(bool(true, medium)),
   "blumfeld.log.reserve.bytes": blumfeldOnly(long(-1, medium, atLeast(-1))),
   "blumfeld.clock.leap.delay.ms": blumfeldOnly(long(3600000, low, atLeast(0))),
   "blumfeld.log.scrub.bytes.per.second": blumfeldOnly(long(6291456, medium, atLeast(0))),

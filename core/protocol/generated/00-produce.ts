@@ -8,6 +8,7 @@ export interface ProduceRequest {
   acks: number; // 0+
   timeoutMs: number; // 0+
   topicData: ProduceRequestTopicProduceData[]; // 0+
+  isDurable: boolean; // 9+, tag 10090, default false, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
@@ -16,6 +17,7 @@ export interface ProduceRequestInit {
   readonly acks: number;
   readonly timeoutMs: number;
   readonly topicData: readonly ProduceRequestTopicProduceDataInit[];
+  readonly isDurable?: boolean;
 }
 
 /** Part of ProduceRequest. */
@@ -69,8 +71,23 @@ export function decodeProduceRequest(reader: ByteReader, version: number): Produ
   const timeoutMs: number = reader.int32();
   const topicData: ProduceRequestTopicProduceData[] = [];
   for (let left = version >= 13 ? reader.compactArrayCount(18) : version >= 9 ? reader.compactArrayCount(3) : reader.arrayCount(6); left > 0; left--) topicData.push(decodeProduceRequestTopicProduceData(reader, version));
-  if (version >= 9) reader.skipTaggedFields();
-  return { transactionalId, acks, timeoutMs, topicData };
+  let isDurable: boolean = false;
+  if (version >= 9) {
+    let tag = -1;
+    for (let left = reader.taggedFieldCount(); left > 0; left--) {
+      tag = reader.taggedFieldTag(tag);
+      const end = reader.taggedFieldEnd();
+      switch (tag) {
+        case 10090:
+          isDurable = reader.bool();
+          break;
+        default:
+          reader.position = end;
+      }
+      reader.taggedFieldDone(end, tag);
+    }
+  }
+  return { transactionalId, acks, timeoutMs, topicData, isDurable };
 }
 
 function decodeProduceRequestTopicProduceData(reader: ByteReader, version: number): ProduceRequestTopicProduceData {
@@ -126,7 +143,12 @@ export function encodeProduceRequest(writer: ByteWriter, message: ProduceRequest
   if (version >= 9) writer.compactArrayCount(topicData.length);
   else writer.arrayCount(topicData.length);
   for (const element of topicData) encodeProduceRequestTopicProduceData(writer, element, version);
-  if (version >= 9) writer.int8(0);
+  const isDurable = message.isDurable ?? false;
+  if (version >= 9) {
+    const hasIsDurable = isDurable;
+    writer.unsignedVarint((hasIsDurable ? 1 : 0));
+    if (hasIsDurable) { writer.unsignedVarint(10090); writer.unsignedVarint(1); writer.bool(isDurable); }
+  }
 }
 
 function encodeProduceRequestTopicProduceData(writer: ByteWriter, message: ProduceRequestTopicProduceDataInit, version: number): void {

@@ -3,7 +3,7 @@ import type { MessageField } from "../fields/index.ts";
 
 /** The fields of each message, by the name of its TypeScript type. */
 export const messageFields: Readonly<Record<string, readonly MessageField[]>> = {
-  ProduceRequest: [["transactionalId", "string", 3, 13, null], ["acks", "int16", 0, 13], ["timeoutMs", "int32", 0, 13], ["topicData", "ProduceRequestTopicProduceData[]", 0, 13]],
+  ProduceRequest: [["transactionalId", "string", 3, 13, null], ["acks", "int16", 0, 13], ["timeoutMs", "int32", 0, 13], ["topicData", "ProduceRequestTopicProduceData[]", 0, 13], ["isDurable", "bool", 9, 13, "false", true]],
   ProduceRequestTopicProduceData: [["name", "string", 0, 12], ["topicId", "uuid", 13, 13], ["partitionData", "ProduceRequestPartitionProduceData[]", 0, 13]],
   ProduceRequestPartitionProduceData: [["index", "int32", 0, 13], ["records", "records", 0, 13], ["copy", "ProduceRequestCopy", 9, 13, null, true]],
   ProduceRequestCopy: [["follows", "string", 9, 13], ["endOffset", "int64", 9, 13], ["logStartOffset", "int64", 9, 13], ["abortsTransactions", "bool", 9, 13]],

@@ -41,7 +41,9 @@ export class MessageWriter implements MessageLog {
   #isLossLogged = false;
 
   constructor(client: ClientOptions, ports: { readonly timers: Timers; readonly logger: Logger }) {
-    this.#options = { ...client, allowAutoTopicCreation: false, bufferBytes, deliveryTimeoutMs, requestTimeoutMs };
+    const limits = { bufferBytes, deliveryTimeoutMs, requestTimeoutMs };
+    // A device forgets a message when the gateway has acknowledged it.
+    this.#options = { ...client, ...limits, allowAutoTopicCreation: false, durable: true };
     this.#producer = new Producer(this.#options);
     this.#timers = ports.timers;
     this.#logger = ports.logger;

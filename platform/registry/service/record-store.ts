@@ -81,7 +81,7 @@ export class RecordStore {
         { transactionalId, topic },
         "writes without transactions: allow this user Write and Describe on the transactional id, so that a former leader can never write again",
       );
-      this.#plain ??= new Producer({ ...client, acks: "all", allowAutoTopicCreation: false });
+      this.#plain ??= new Producer({ ...client, acks: "all", durable: true, allowAutoTopicCreation: false });
       // This record comes after all records that a former leader has sent. When `write` resolves, this instance has read this record, and so all of the former
       // leader's records too.
       if (noOp !== null) await this.write([noOp]);

@@ -100,6 +100,8 @@ export class TableWriter {
     this.#producer ??= new Producer({
       ...this.#client,
       acks: "all",
+      // Other state relies on a service's tables, such as a database's replication slot on a source's offsets.
+      durable: true,
       allowAutoTopicCreation: false,
       ...(this.#transactionalId === undefined ? {} : { transactionalId: this.#transactionalId }),
     });

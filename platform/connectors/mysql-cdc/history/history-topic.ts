@@ -108,7 +108,7 @@ class KafkaHistoryTopic implements HistoryTopic {
   async append(values: readonly string[]): Promise<void> {
     if (this.#producer === null) {
       const { options } = producerOptionsFromProperties(historyClientSettings(this.#config, "producer"));
-      this.#producer = new Producer({ ...this.#common, ...options, ...this.#loginOf("producer") });
+      this.#producer = new Producer({ durable: true, ...this.#common, ...options, ...this.#loginOf("producer") });
     }
     const producer = this.#producer;
     // All records go to one partition, so they stay in the order in which they are sent.

@@ -160,7 +160,13 @@ export class CommandLog {
   /** Produces a record, and waits until this log has read it back. Only then is it known whether the record counts. */
   async #write(stored: StoredCommand): Promise<void> {
     const timeouts = { deliveryTimeoutMs: writeMsMax, requestTimeoutMs: writeMsMax / 2, blockMsMax: writeMsMax };
-    this.#producer ??= new Producer({ ...this.#client, ...timeouts, lingerMs: 0, allowAutoTopicCreation: false });
+    this.#producer ??= new Producer({
+      ...this.#client,
+      ...timeouts,
+      lingerMs: 0,
+      durable: true,
+      allowAutoTopicCreation: false,
+    });
     const record = { ...this.#partition, key: JSON.stringify(stored.id), value: JSON.stringify(stored) };
     await this.reached((await this.#producer.send(record)).offset);
   }
