@@ -89,6 +89,7 @@ export {
   type TableDescription,
 } from "./admin/tables.ts";
 export type { DelegationToken, NewToken } from "./admin/tokens.ts";
+export { listReadingGroups, type ReadingGroup } from "./admin/topic-readers.ts";
 export type {
   CreatedTopic,
   DeletedTopic,

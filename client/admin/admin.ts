@@ -29,6 +29,7 @@ import * as shareGroups from "./share-groups.ts";
 import * as streamsGroups from "./streams-groups.ts";
 import * as tokens from "./tokens.ts";
 import * as topics from "./topics.ts";
+import { transactionObstacle } from "./transaction-obstacle.ts";
 import * as transactions from "./transactions.ts";
 import * as users from "./users.ts";
 
@@ -492,6 +493,14 @@ export class Admin implements AsyncDisposable {
    */
   fenceProducer(transactionalId: string, options: CallOptions = {}): Promise<void> {
     return transactions.fenceProducer(this.#calls, transactionalId, options);
+  }
+
+  /**
+   * Returns why this client cannot write transactions under the id, such as a missing permission, or null if it can. It
+   * fences no producer, and does not create the id.
+   */
+  transactionObstacle(transactionalId: string, options: CallOptions = {}): Promise<string | null> {
+    return transactionObstacle(this.#calls, transactionalId, options);
   }
 
   /** Aborts the open transaction that begins at `startOffset` in this partition. Use this for a hanging transaction, which its coordinator no longer knows. */

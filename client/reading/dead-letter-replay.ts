@@ -67,10 +67,11 @@ export async function replayDeadLetters(options: ReplayOptions): Promise<Replaye
   const clock = client.ports?.clock ?? systemClock;
   await using admin = new Admin(client);
   const targets = new ReplayTargets(admin, client, audience ?? (failedGroup === undefined ? "topic" : "group"), logger);
-  const done = await SentLetters.read(admin, { deadLetter, failedGroup, groupId });
+  const done = await SentLetters.read(admin, { client, deadLetter, failedGroup, groupId, signal });
   await using lock = new ReplayLock(client, { groupId: done.groupId, deadLetter, signal });
   await lock.acquire(admin, onWait ?? ((warning) => logger.warn({ topic: deadLetter }, warning)));
   await done.takeOver((offset) => lock.commit(offset));
+  await using _copies = await done.keepCopies(logger);
   const store = lockedStore(done, lock, failedGroup);
   const producers = new CopyProducers(client);
   let timestamp = 0;

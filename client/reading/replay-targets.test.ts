@@ -27,7 +27,7 @@ function cluster(assigned: Record<string, string[]> = {}, audience: ReplayAudien
     listGroups: vi.fn(),
     describeShareGroupOffsets: async (group: string) => (group === "queue" ? [{ topic: "orders" }] : []),
     listOffsetsOfGroups: async (groups: string[]) =>
-      groups.map((groupId) => ({ groupId, offsets: groupId === "stopped" ? [{ topic: "orders" }] : [] })),
+      groups.map((groupId) => ({ groupId, error: null, offsets: groupId === "stopped" ? [{ topic: "orders" }] : [] })),
   };
   const warn = vi.fn();
   return { admin, errors, warn, targets: new ReplayTargets(admin as never, offline, audience, { warn } as never) };
@@ -101,7 +101,11 @@ test("a repartitioned topic takes letters only for groups that have stayed or re
 
 test("each other reader is named once: stopped, new and share groups too", async () => {
   const { admin, targets } = cluster({ billing: ["orders"], new: ["orders"], unrelated: ["payments"] });
-  const groups = ["stopped", "billing", "new", "unrelated"].map((groupId) => ({ groupId, type: "Classic" }));
+  const groups = ["stopped", "billing", "new", "unrelated"].map((groupId) => ({
+    groupId,
+    type: "Classic",
+    protocolType: "consumer",
+  }));
   admin.listGroups.mockResolvedValue([...groups, { groupId: "queue", type: "Share" }]);
   expect(await targets.furtherReaders("orders", "billing")).toEqual(["new", "queue", "stopped"]);
   expect(await targets.furtherReaders("orders", "new")).toEqual(["billing"]);

@@ -3,6 +3,7 @@
 import type { Logger } from "@blumfeld/core/base";
 import { redeliveryTopic } from "@blumfeld/core/model";
 import type { Admin } from "../admin/admin.ts";
+import { listReadingGroups } from "../admin/topic-readers.ts";
 import { clientError, KafkaError } from "../base/errors.ts";
 import type { ClientOptions } from "../connection/options.ts";
 import type { DeadLetter } from "./dead-letters.ts";
@@ -114,18 +115,7 @@ export class ReplayTargets {
 
 async function readersByTopic(admin: Admin): Promise<Map<string, Set<string>>> {
   const readers = new Map<string, Set<string>>();
-  const add = (group: string, places: readonly { readonly topic: string }[]): void => {
-    for (const { topic } of places) readers.set(topic, (readers.get(topic) ?? new Set<string>()).add(group));
-  };
-  const groups: string[] = [];
-  for (const { groupId, type } of await admin.listGroups()) {
-    if (type.toLowerCase() === "share") add(groupId, await admin.describeShareGroupOffsets(groupId));
-    else groups.push(groupId);
-  }
-  if (groups.length === 0) return readers;
-  for (const { groupId, offsets } of await admin.listOffsetsOfGroups(groups)) add(groupId, offsets);
-  // A new group has members before it has offsets.
-  for (const { groupId, members } of await admin.describeGroups(groups))
-    for (const { assignment } of members) add(groupId, assignment);
+  for (const { groupId, topics } of await listReadingGroups(admin))
+    for (const topic of topics) readers.set(topic, (readers.get(topic) ?? new Set<string>()).add(groupId));
   return readers;
 }

@@ -1,9 +1,13 @@
 // Remembers which dead letters were sent back. A group's committed offset can only say "all before this one", but the
 // brokers may refuse one letter and accept those behind it. These are listed in the offset's metadata.
 import { deflateRawSync, inflateRawSync } from "node:zlib";
+import type { Logger } from "@blumfeld/core/base";
 import type { Admin } from "../admin/admin.ts";
+import { throwItem } from "../admin/calls.ts";
 import { clientError, KafkaError } from "../base/errors.ts";
+import type { ClientOptions } from "../connection/options.ts";
 import type { CommittedOffset } from "../consumer/group/group-offsets.ts";
+import { PositionCopies } from "./position-copies.ts";
 
 /** Where a dead letter is in its topic. */
 export interface LetterPlace {
@@ -84,6 +88,7 @@ export class SentLetters {
   /** The partitions in which this replay has set `hasGroups`. */
   readonly #announced = new Set<number>();
   #own: ProgressByPartition = new Map();
+  #copies: PositionCopies | null = null;
   #commitAsMember: ((offset: CommittedOffset) => Promise<void>) | null = null;
 
   /** Use `SentLetters.read`. */
@@ -94,15 +99,23 @@ export class SentLetters {
     this.#failedGroup = failedGroup;
   }
 
-  /** Reads the progress of the replay that has these options. */
+  /** Reads the progress of the replay that has these options. Without `client`, a position that has expired is missing. */
   static async read(
     admin: Admin,
-    options: { readonly deadLetter: string; readonly groupId?: string; readonly failedGroup?: string },
+    options: {
+      readonly deadLetter: string;
+      readonly groupId?: string;
+      readonly failedGroup?: string;
+      readonly client?: ClientOptions;
+      readonly signal?: AbortSignal;
+    },
   ): Promise<SentLetters> {
-    const { deadLetter, failedGroup = null, groupId = `${deadLetter}.replay` } = options;
+    const { client, deadLetter, failedGroup = null, groupId = `${deadLetter}.replay`, signal } = options;
     const sent = new SentLetters(admin, deadLetter, groupId, failedGroup);
-    const { error } = (await admin.describeTopics([deadLetter]))[0]!;
-    if (error !== null) throw error;
+    const letters = (await admin.describeTopics([deadLetter]))[0]!;
+    if (letters.error !== null) throw letters.error;
+    if (client !== undefined) sent.#copies = new PositionCopies(admin, client, letters, groupId, signal);
+    await sent.#copies?.read();
     sent.#own = await sent.#fetch(failedGroup);
     return sent;
   }
@@ -110,7 +123,26 @@ export class SentLetters {
   /** Call this after joining `groupId`. It reads the progress again, which the previous member may have changed. */
   async takeOver(commitAsMember: (offset: CommittedOffset) => Promise<void>): Promise<void> {
     this.#commitAsMember = commitAsMember;
+    await this.#copies?.read();
     this.#own = await this.#fetch(this.#failedGroup);
+  }
+
+  /** Call this after `takeOver`. From now on, each position is also copied, until the result is disposed. */
+  async keepCopies(logger: Logger): Promise<AsyncDisposable | null> {
+    const copies = this.#copies;
+    if (copies === null) return null;
+    await copies.prepare(logger);
+    const group = this.#groupOf(this.#failedGroup);
+    try {
+      for (const [partition, progress] of this.#own) {
+        const position = { partition, offset: progress.reached, metadata: metadataOf(progress) };
+        if (!copies.has(group, position)) await copies.write(group, position);
+      }
+    } catch (error) {
+      await copies[Symbol.asyncDispose]();
+      throw error;
+    }
+    return copies;
   }
 
   /** The offset at which a replay of the partition continues. */
@@ -174,9 +206,10 @@ export class SentLetters {
 
   async #commit(failedGroup: string | null, partition: number, progress: Progress): Promise<void> {
     const committed = { topic: this.topic, partition, offset: progress.reached, metadata: metadataOf(progress) };
-    if (failedGroup === null && this.#commitAsMember !== null) return this.#commitAsMember(committed);
-    const { error } = (await this.#admin.alterGroupOffsets(this.#groupOf(failedGroup), [committed]))[0]!;
-    if (error !== null) throw error;
+    const group = this.#groupOf(failedGroup);
+    if (failedGroup === null && this.#commitAsMember !== null) await this.#commitAsMember(committed);
+    else throwItem((await this.#admin.alterGroupOffsets(group, [committed]))[0]!);
+    await this.#copies?.write(group, committed);
   }
 
   #groupOf(failedGroup: string | null): string {
@@ -184,8 +217,10 @@ export class SentLetters {
   }
 
   async #fetch(failedGroup: string | null): Promise<ProgressByPartition> {
-    const all = await this.#admin.listGroupOffsets(this.#groupOf(failedGroup));
-    const stored = all.filter(({ offset, topic }) => topic === this.topic && offset >= 0);
+    const group = this.#groupOf(failedGroup);
+    const all = await this.#admin.listGroupOffsets(group);
+    const committed = all.filter(({ offset, topic }) => topic === this.topic && offset >= 0);
+    const stored = [...committed, ...((await this.#copies?.expired(group, committed)) ?? [])];
     return new Map(stored.map(({ metadata, offset, partition }) => [partition, progressOf(offset, metadata)]));
   }
 

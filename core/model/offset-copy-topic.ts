@@ -64,6 +64,10 @@ export class OffsetCopyTopic<Copy extends OffsetCopy> {
     return this.#copies.size === 0;
   }
 
+  get all(): Copy[] {
+    return [...this.#copies.values()];
+  }
+
   get(place: Place): Copy | undefined {
     return this.#copies.get(keyOf(place));
   }

@@ -136,11 +136,11 @@ export const planDeadLetters: Planner<"deadLetters.send"> = (asked, change) =>
 
 const planAllowed: Planner<"deadLetters.send"> = async (asked, change) => {
   const { group, records, toAllGroups, topic } = change;
-  const { admin } = asked.view.parts;
+  const { admin, options: client } = asked.view.parts;
   const [described] = await admin.describeTopics([topic], { timeoutMs: 10_000 });
   if (described!.error !== null) throw described!.error;
   const groupId = groupOf(topic, records);
-  const earlier = await SentLetters.read(admin, { deadLetter: topic, groupId, failedGroup: group });
+  const earlier = await SentLetters.read(admin, { client, deadLetter: topic, groupId, failedGroup: group });
   const missing = records?.filter((place) => !earlier.has(place));
   const wanted = missing === undefined ? null : new Set(missing.map(placeOf));
   const isWanted = (letter: DeadLetter) =>

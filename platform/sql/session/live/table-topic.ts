@@ -1,5 +1,12 @@
 // The topic that has the rows of a materialized table.
-import { Admin, aclOperations, createTableTopic, declareTable, describeTable } from "@blumfeld/client";
+import {
+  Admin,
+  aclOperations,
+  createTableTopic,
+  declareTable,
+  describeTable,
+  listReadingGroups,
+} from "@blumfeld/client";
 import { runError } from "../../catalog/catalogs.ts";
 import type { CatalogTable } from "../../catalog/table.ts";
 import { adminOptionsOf, type ClusterLogin } from "../../connectors/kafka/cluster-login.ts";
@@ -75,11 +82,8 @@ export class TableTopic {
     const consequence =
       "Their copies, such as lake tables, keep the old rows, and would get those of a new table with this name in addition. Remove the copies before you create it again.";
     try {
-      const options = { timeoutMs: groupsMsMax };
-      const ids = (await this.#admin.listGroups(options)).map(({ groupId }) => groupId);
-      if (ids.length === 0) return [];
-      const readers = (await this.#admin.listOffsetsOfGroups(ids, options))
-        .filter(({ offsets }) => offsets.some(({ topic }) => topic === this.#name))
+      const readers = (await listReadingGroups(this.#admin, { timeoutMs: groupsMsMax }))
+        .filter(({ topics }) => topics.has(this.#name))
         .map(({ groupId }) => groupId);
       return readers.length === 0
         ? []
