@@ -5,6 +5,7 @@ import {
   delayOf,
   type FreshnessState,
   freshnessStates,
+  type Guarantee,
   lossOf,
   type Obstacle,
   processedMs,
@@ -18,6 +19,10 @@ export interface Freshness {
   readonly completeUpToMs: number | null;
   /** The step that keeps the output from being current. It may be the output's own step. */
   readonly heldBackBy?: Pick<Step, "kind" | "name" | "title"> & { readonly reason: string };
+  /** The weakest guarantee of the steps that lead to the output. Missing if one of them does not tell its own. */
+  readonly guarantee?: Guarantee["level"];
+  /** The step that may repeat records, which may be the output's own. Without `reason`, its user has asked for that. */
+  readonly repeatedBy?: Pick<Step, "kind" | "name" | "title"> & { readonly reason?: string | undefined };
 }
 
 export class Pipelines {
@@ -55,13 +60,14 @@ export class Pipelines {
     else if (causes.length === 0 && this.#nowMs - completeUpToMs > sum(chain, allowedLagMs))
       causes.push({ step: output, state: "behind", reason: "It is catching up." });
     const [worst] = causes.sort((one, other) => rankOf(other) - rankOf(one));
-    if (worst === undefined) return { state: "current", isCurrent: true, completeUpToMs };
+    if (worst === undefined) return { state: "current", isCurrent: true, completeUpToMs, ...guaranteeOf(chain) };
     const { reason, state, step } = worst;
     return {
       state,
       isCurrent: false,
       completeUpToMs,
       heldBackBy: { kind: step.kind, name: step.name, title: step.title, reason },
+      ...guaranteeOf(chain),
     };
   }
 
@@ -101,6 +107,16 @@ export class Pipelines {
     if (!this.#delays.has(step)) this.#delays.set(step, delayOf(step, this.#nowMs));
     return this.#delays.get(step)!;
   }
+}
+
+function guaranteeOf(chain: readonly Step[]): Pick<Freshness, "guarantee" | "repeatedBy"> {
+  const weak = chain.flatMap(({ guarantee, kind, name, title }) =>
+    guarantee?.level === "at-least-once" ? [{ kind, name, title, reason: guarantee.reason }] : [],
+  );
+  // A step that nobody has asked to be at least once is the one that a user needs to hear of.
+  const repeatedBy = weak.find(({ reason }) => reason !== undefined) ?? weak[0];
+  if (repeatedBy !== undefined) return { guarantee: "at-least-once", repeatedBy };
+  return chain.every(({ guarantee }) => guarantee !== undefined) ? { guarantee: "exactly-once" } : {};
 }
 
 const rankOf = ({ state }: Obstacle): number => freshnessStates.indexOf(state);

@@ -19,6 +19,15 @@ export interface Loss {
   readonly topics: readonly string[] | null;
 }
 
+/** How often the result of an input record may be in a step's output after a crash. */
+export type Guarantee =
+  | { readonly level: "exactly-once" }
+  /** `reason` is a sentence about the step. It is missing if the user has asked for this level. */
+  | { readonly level: "at-least-once"; readonly reason?: string | undefined };
+
+export const exactlyOnce: Guarantee = { level: "exactly-once" };
+export const atLeastOnce = (reason?: string): Guarantee => ({ level: "at-least-once", reason });
+
 export interface Step {
   /** `connector`, `job`, `query` and so on. */
   readonly kind: string;
@@ -36,6 +45,8 @@ export interface Step {
   /** What the service knows to be in the way, such as a failure. It counts at once. */
   readonly obstacle: Obstacle | null;
   readonly losses: readonly Loss[];
+  /** Missing if the service does not tell it, as in release 0.5. */
+  readonly guarantee?: Guarantee | undefined;
 }
 
 /** A step of which only its obstacle is known. */

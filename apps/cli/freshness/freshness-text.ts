@@ -1,7 +1,12 @@
-// The column of the lists that says up to when an output is complete, and the lines below them.
+// The columns of the lists that say up to when an output is complete and with which guarantee, and the lines below them.
 import type { Freshness } from "@blumfeld/core/freshness";
 import { durationText } from "@blumfeld/operations/base/duration-text";
-import { heldBackText, type StepName } from "@blumfeld/operations/freshness/freshness-words";
+import {
+  guaranteeWords,
+  heldBackText,
+  repeatsText,
+  type StepName,
+} from "@blumfeld/operations/freshness/freshness-words";
 import { plainText } from "@blumfeld/terminal/plain-text";
 
 interface Listed {
@@ -21,11 +26,17 @@ export const freshnessColumn = {
   cell: ({ freshness }: Listed): string => freshnessCell(freshness, Date.now()),
 };
 
-/** Names the step that holds each output back. That an output has just started needs no explanation. */
+export const guaranteeColumn = {
+  title: "GUARANTEE",
+  cell: ({ freshness }: Listed): string => (freshness?.guarantee ? guaranteeWords[freshness.guarantee] : "-"),
+};
+
+/** Names the steps that hold outputs back or may repeat records. That an output has just started needs no explanation. */
 export function heldBackLines(outputs: readonly (StepName & Listed)[]): string {
   const texts = outputs.flatMap(({ freshness, ...output }) =>
     freshness === null || freshness.state === "starting" ? [] : (heldBackText(output, freshness) ?? []),
   );
-  const lines = [...new Set(texts)].map((text) => `${plainText(text)}\n`);
+  const repeats = outputs.flatMap(({ freshness }) => (freshness && repeatsText(freshness)) ?? []);
+  const lines = [...new Set([...texts, ...repeats])].map((text) => `${plainText(text)}\n`);
   return lines.length === 0 ? "" : `\n${lines.join("")}`;
 }

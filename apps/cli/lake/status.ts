@@ -14,7 +14,7 @@ import { plainText } from "@blumfeld/terminal/plain-text";
 import { textTable } from "@blumfeld/terminal/text-table";
 import { keptLogOf, keptLogText } from "../connect/kept-log.ts";
 import { clientOf } from "../connect/worker-flags.ts";
-import { freshnessColumn, heldBackLines } from "../freshness/freshness-text.ts";
+import { freshnessColumn, guaranteeColumn, heldBackLines } from "../freshness/freshness-text.ts";
 import { surveyPipelines } from "../freshness/survey-pipelines.ts";
 import { catalogOf, type LakeFlags } from "./lake-flags.ts";
 import { recoveryProblem } from "./recovery-problem.ts";
@@ -165,6 +165,7 @@ export async function showStatus(io: CliIo, flags: LakeFlags): Promise<void> {
             { title: "CONNECTOR", cell: (row) => row.connector ?? "-" },
             { title: "STATE", cell: stateCell },
             freshnessColumn,
+            guaranteeColumn,
           ],
           rows,
         ) +

@@ -71,6 +71,7 @@ export interface Freshness {
   readonly isCurrent: boolean;
   readonly completeUpToMs: number | null;
   readonly heldBackBy?: { readonly reason: string };
+  readonly guarantee?: "exactly-once" | "at-least-once";
 }
 
 /** How far a reader is behind. A CDC connector knows the bytes of the database's log, or the time, but no records. */

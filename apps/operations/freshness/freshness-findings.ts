@@ -3,7 +3,15 @@ import { counted, groupBy, someOf } from "@blumfeld/core/base";
 import { type Finding, ok, problem, warning } from "@blumfeld/core/base/findings";
 import type { Freshness, FreshnessState } from "@blumfeld/core/freshness";
 import { takeOverCommand } from "@blumfeld/core/model";
-import { isSameStep, levelOfState, type StepName, secondText, stateWords, stepText } from "./freshness-words.ts";
+import {
+  isSameStep,
+  levelOfState,
+  repeatsText,
+  type StepName,
+  secondText,
+  stateWords,
+  stepText,
+} from "./freshness-words.ts";
 
 export interface Output extends StepName {
   readonly freshness: Freshness;
@@ -27,7 +35,7 @@ export function freshnessFindings(
   isReported: (step: StepName, state: FreshnessState) => boolean,
 ): Finding[] {
   const groups = groupBy(outputs, ({ freshness }) => JSON.stringify([freshness.state, freshness.heldBackBy]));
-  return [...groups.values()].flatMap((group) => {
+  const findings = [...groups.values()].flatMap((group) => {
     const { heldBackBy, state } = group[0]!.freshness;
     if (state === "current" || heldBackBy === undefined) {
       const timeMs = Math.min(...group.map(({ freshness }) => freshness.completeUpToMs!));
@@ -44,6 +52,12 @@ export function freshnessFindings(
     const nextStep = isRehearsed ? "leave it as it is while the original runs" : nextSteps[state];
     return (levelOfState(state) === "problem" ? problem : warning)(check, text, nextStep);
   });
+  return [...findings, ...guaranteeFindings(outputs)];
+}
+
+function guaranteeFindings(outputs: readonly Output[]): Finding[] {
+  const texts = new Set(outputs.flatMap(({ freshness }) => repeatsText(freshness) ?? []));
+  return [...texts].map((text) => warning(check, text, "make it exactly once, or set at-least-once to accept repeats"));
 }
 
 function timeNote(output: Output | undefined): string {

@@ -31,6 +31,14 @@ export const stateWords: Readonly<Record<FreshnessState, string>> = {
 export const levelOfState = (state: FreshnessState): "problem" | "warning" =>
   state === "stalled" || state === "incomplete" ? "problem" : "warning";
 
+export const guaranteeWords = { "exactly-once": "exactly once", "at-least-once": "at least once" } as const;
+
+/** Says which step may repeat records although its user has not asked for that, and how to change it. Null if none does. */
+export function repeatsText({ repeatedBy }: Freshness): string | null {
+  if (repeatedBy?.reason === undefined) return null;
+  return `${stepText(repeatedBy)} may repeat records after a crash. ${repeatedBy.reason}`;
+}
+
 /** Says what keeps an output from being current. Null if nothing does. */
 export function heldBackText(output: StepName, { heldBackBy, state }: Freshness): string | null {
   if (heldBackBy === undefined) return null;

@@ -122,9 +122,15 @@ export function FlowPicture({ columns, flow: { edges, ids }, layout, nodes, room
 const paceOf = (perSecond: number | null): string =>
   (perSecond ?? 0) >= 1000 ? "fast" : (perSecond ?? 0) >= 10 ? "brisk" : "slow";
 
-function CompleteUpTo({ completeUpToMs, heldBackBy, isCurrent }: NonNullable<PipelineNode["freshness"]>) {
+const guaranteeTexts = {
+  "exactly-once": " Each record counts exactly once.",
+  "at-least-once": " A crash may repeat records.",
+};
+
+function CompleteUpTo({ completeUpToMs, guarantee, heldBackBy, isCurrent }: NonNullable<PipelineNode["freshness"]>) {
+  const reason = heldBackBy?.reason ?? "The output has everything up to this time.";
   return (
-    <span class="complete" title={heldBackBy?.reason ?? "The output has everything up to this time."}>
+    <span class="complete" title={reason + (guarantee === undefined ? "" : guaranteeTexts[guarantee])}>
       <Mark level={isCurrent ? "ok" : "warn"} />{" "}
       {completeUpToMs === null ? (
         "not proven"
