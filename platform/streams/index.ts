@@ -64,6 +64,7 @@ export { StoreBuilder, Stores } from "./processors/store-builder.ts";
 export { streamsOptionsFromProperties } from "./properties.ts";
 export type { ClientInstanceIds } from "./runtime/client-instance-ids.ts";
 export type { StreamsClients, StreamsConsumerOptions, StreamsProducerOptions } from "./runtime/client-settings.ts";
+export { settingAgainstTransactions } from "./runtime/default-guarantee.ts";
 export type { InputVersion, InputVersionOf, StreamsEvidence, ThreadEvidence } from "./runtime/evidence.ts";
 export type { StreamsMetric } from "./runtime/metrics.ts";
 export type { KafkaStreamsOptions, ProcessingGuarantee, UncaughtErrorDecision } from "./runtime/options.ts";

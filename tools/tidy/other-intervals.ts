@@ -21,6 +21,8 @@ export const otherConstants: Readonly<Record<string, string>> = {
   "core/controller/decide/client-metrics-settings.ts intervalMsMax": ofClients,
   "core/model/cluster-role.ts roleCheckMs": "role-watch.ts passes it through housekeepingMs",
   "platform/sql/failover/failover.ts graceMs": once,
+  "platform/sql/jobs/job-guarantee.ts checkpointIntervalMsMax": "it is compared with a user's setting",
+  "platform/streams/runtime/default-guarantee.ts commitIntervalMsMax": "it is compared with a user's setting",
   "core/coordinator/group/consumer/consumer-heartbeat.ts metadataRefreshIntervalMs": age,
   "core/coordinator/group/consumer/consumer-regexes.ts regexIntervalMsMax": age,
   "core/freshness/marks.ts markIntervalMs": "keepMarking passes its pause through housekeepingMs",

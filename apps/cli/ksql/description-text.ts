@@ -2,7 +2,7 @@
 import type { Freshness } from "@blumfeld/core/freshness";
 import type { ListedQuery, QueryDescription, RebuildFacts, SourceDescription } from "@blumfeld/ksql/client";
 import { named, noticesText } from "../base/notice-text.ts";
-import { freshnessColumn, heldBackLines } from "../freshness/freshness-text.ts";
+import { freshnessColumn, guaranteeColumn, heldBackLines } from "../freshness/freshness-text.ts";
 import { fieldTable, joined, listing, oneLine, pairs, paragraph, section, table } from "./text-parts.ts";
 
 const skippedText = (queries: readonly Pick<ListedQuery, "id" | "skipped">[]): string =>
@@ -41,17 +41,17 @@ function stateOf({ state, statusCount = {} }: ListedQuery): string {
 export function queriesText(queries: readonly (ListedQuery & { readonly freshness?: Freshness })[]): string {
   const outputs = queries.map(({ freshness = null, id }) => ({ kind: "query", name: id, freshness }));
   // Confluent's server does not say up to when its outputs are complete.
-  const ifKnown = (cell: string): string[] => (outputs.some(({ freshness }) => freshness !== null) ? [cell] : []);
+  const ifKnown = (...cells: string[]): string[] => (outputs.some(({ freshness }) => freshness !== null) ? cells : []);
   return joined([
     table(
-      ["query", "type", "state", "sink", "topic", ...ifKnown("complete up to"), "statement"],
+      ["query", "type", "state", "sink", "topic", ...ifKnown("complete up to", "guarantee"), "statement"],
       queries.map((query, at) => [
         query.id,
         query.queryType,
         stateOf(query),
         query.sinks.join(", "),
         query.sinkKafkaTopics.join(", "),
-        ...ifKnown(freshnessColumn.cell(outputs[at]!)),
+        ...ifKnown(freshnessColumn.cell(outputs[at]!), guaranteeColumn.cell(outputs[at]!)),
         oneLine(query.queryString),
       ]),
     ),

@@ -31,6 +31,11 @@ export interface StoredQuery {
   readonly startOffsets?: readonly PartitionOffset[];
   /** The default of `isolation.level`. Queries of release 0.4 and earlier lack it, and read aborted records too. */
   readonly readsCommitted?: boolean;
+  /**
+   * What kept the query from being exactly once by default when it was created, as a clause, or null if nothing did.
+   * Queries of release 0.5 and earlier lack it, and are at least once by default.
+   */
+  readonly transactionObstacle?: string | null;
   /** For INSERT … SELECT: the schema that the keys of the sink's topic had, and with which the query writes them. */
   readonly keySchemaId?: number;
 }

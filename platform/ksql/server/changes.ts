@@ -240,10 +240,11 @@ export class Changes {
 
   /**
    * Adds to a command who has sent it. If it starts a query, it also adds the owner as whom the query runs, and the
-   * offsets at which it begins, so that all servers begin at the same ones. A replaced query keeps its start offsets.
+   * offsets at which it begins, so that all servers begin at the same ones. A replaced query keeps its start offsets
+   * and its defaults.
    */
   async #completeCommand(user: User, command: Command, catalog: Catalog): Promise<Command> {
-    const { context, functions, permissions } = this.#parts;
+    const { clientId, context, functions, permissions, serviceId } = this.#parts;
     const signed = { ...command, user: user.name ?? undefined };
     if (command.query === undefined) return signed;
     const query = catalog.with(command).queries.get(command.query.id)!;
@@ -256,10 +257,13 @@ export class Changes {
         ? await startOffsetsOf(await user.admin(), sources, environmentOf(query, functions).settings)
         : replaced.startOffsets;
     const readsCommitted = replaced === undefined || replaced.readsCommitted;
-    return {
-      ...signed,
-      query: { ...command.query, owner: (await context.owners.of(user)) ?? undefined, startOffsets, readsCommitted },
-    };
+    const transactionalId = `${applicationIdOf(serviceId, query.id)}-${clientId}-1`;
+    const transactionObstacle =
+      replaced === undefined
+        ? await (await user.admin()).transactionObstacle(transactionalId)
+        : replaced.transactionObstacle;
+    const owner = (await context.owners.of(user)) ?? undefined;
+    return { ...signed, query: { ...command.query, owner, startOffsets, readsCommitted, transactionObstacle } };
   }
 
   /**

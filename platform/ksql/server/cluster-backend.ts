@@ -186,7 +186,7 @@ export class ClusterBackend implements Backend {
       "auto.offset.reset": null,
       "commit.interval.ms": "2000",
       "cache.max.bytes.buffering": "10000000",
-      "processing.guarantee": "at_least_once",
+      "processing.guarantee": "exactly_once_v2",
     };
     const prefixed = (texts: object) =>
       Object.entries(texts).map(([name, value]) => [`ksql.streams.${name}`, value as string | null] as const);

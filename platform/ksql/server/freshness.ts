@@ -13,6 +13,7 @@ import {
 import { freshnessGauges, lossesOf, type User } from "@blumfeld/service";
 import { DropNotice, type NoticeInit } from "@blumfeld/service/notices";
 import type { ThreadEvidence } from "@blumfeld/streams";
+import { environmentOf } from "../engine/index.ts";
 import type { History } from "./commands/history.ts";
 import type { ServerParts } from "./queries/parts.ts";
 import type { PersistentQueries } from "./queries/persistent-queries.ts";
@@ -117,6 +118,7 @@ export class QueryFreshness {
   }
 
   async #stepOf(runner: QueryRunner): Promise<LocalStep> {
+    const { applications, functions, notices } = this.#parts;
     const { folder, query, running, state } = runner;
     const { stageCount = 1, threads = [] } = (await running?.application.evidence(this.#ends.versionOf)) ?? {};
     const rebuild = this.#history.catalog.rebuilds.get(query.id);
@@ -133,7 +135,8 @@ export class QueryFreshness {
       tasks: isRebuilding ? [] : tasks,
       stageCount,
       obstacle: obstacleOf({ state, isRebuilding, hasThreads: threads.length > 0 }),
-      losses: lossesOf(this.#parts.notices.of(folder), []),
+      losses: lossesOf(notices.of(folder), []),
+      guarantee: applications.guaranteeOf(query, environmentOf(query, functions).settings),
     };
   }
 

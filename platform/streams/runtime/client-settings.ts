@@ -67,6 +67,6 @@ export function consumerSettings(streams: SharedSettings, kind: ConsumerKind): S
   const own = { rack, ...clients.consumer, ...clients[kind] };
   // A table that is restored from its own topic must get the records that its task has processed.
   const ofInputs = kind === "restoreConsumer" ? clients.mainConsumer?.isolationLevel : undefined;
-  const level = clients[kind]?.isolationLevel ?? ofInputs ?? own.isolationLevel ?? isolationLevel;
+  const level = clients[kind]?.isolationLevel ?? ofInputs ?? own.isolationLevel ?? isolationLevel ?? "read_committed";
   return { ...own, isolationLevel: processingGuarantee === "exactly_once_v2" ? "read_committed" : level };
 }

@@ -11,11 +11,12 @@ import {
   SendListError,
   type Transaction,
 } from "@blumfeld/client";
-import { Resender } from "@blumfeld/core/base";
+import { type Clock, Resender } from "@blumfeld/core/base";
 import { TcpNetwork } from "@blumfeld/host/transport";
 import { leasedNetwork } from "./leased-network.ts";
 import type { MissingTopics } from "./missing-topics.ts";
 import type { OffsetCopies } from "./offset-copies.ts";
+import { exactlyOnceIntervalMs } from "./options.ts";
 import type { ResultTimes } from "./result-times.ts";
 import type { TaskGroup } from "./task-group.ts";
 import { type ChosenPartitions, type OnRefused, type SendRecords, TaskOutput, taskPartitioner } from "./task-output.ts";
@@ -26,6 +27,8 @@ export interface Commits {
   readonly producer: Producer;
   readonly output: TaskOutput;
   readonly copies: OffsetCopies;
+  /** The time between two commits. */
+  readonly intervalMs: number;
   /** Resolves when records can be written. Must have resolved before the first record is processed, and again after `rollBack`. */
   ready(signal: AbortSignal): Promise<void>;
   /** Gives the producer what the tasks have written so far. */
@@ -45,6 +48,8 @@ export interface Commits {
 const lingerMs = 5;
 /** How long a transaction may stay open beyond the commit interval before the coordinator aborts it, unless the program sets `transactionTimeoutMs`. */
 const transactionMarginMs = 10_000;
+/** The longest timeout to which slow processing can raise that of a transaction. */
+const transactionTimeoutMsMax = 600_000;
 /** A producer that cannot end its transaction is given up after this time. */
 const closeMsMax = 10_000;
 /** How long a producer that is abandoned may try to abort its transaction. */
@@ -57,9 +62,14 @@ export interface CommitsOptions {
   readonly missingTopics: MissingTopics;
   readonly times: ResultTimes;
   readonly onNoPartition: ChosenPartitions["onNone"];
+  readonly onFirstRecord: TaskOutput["onFirstRecord"];
+  /** The program's `commitIntervalMs`. */
+  readonly intervalMs: number | undefined;
+  readonly clock: Clock;
 }
 
 export class AtLeastOnce implements Commits {
+  readonly intervalMs: number;
   readonly output: TaskOutput;
   readonly copies: OffsetCopies;
   readonly #send: SendRecords;
@@ -69,11 +79,21 @@ export class AtLeastOnce implements Commits {
   /** Resolves when the producer that was given up is closed. Null while the producer can be used. */
   #abandoned: Promise<void> | null = null;
 
-  constructor({ client, copies, group, missingTopics, onNoPartition, times }: CommitsOptions, onRefused: OnRefused) {
+  constructor(options: CommitsOptions, onRefused: OnRefused) {
+    const { client, copies, group, missingTopics, onNoPartition, times } = options;
+    this.intervalMs = options.intervalMs ?? 30_000;
     this.#group = group;
     const ports = { ...client.ports, network: leasedNetwork(client.ports?.network ?? new TcpNetwork(), group.lease) };
     this.#newProducer = () =>
-      new Producer({ lingerMs, ...client, ports, partitioner: taskPartitioner, allowAutoTopicCreation: false });
+      // Offsets must not survive a power cut that takes their results.
+      new Producer({
+        lingerMs,
+        durable: true,
+        ...client,
+        ports,
+        partitioner: taskPartitioner,
+        allowAutoTopicCreation: false,
+      });
     this.#producer = this.#newProducer();
     const countOf = (topic: string) => missingTopics.watch([{ topic }], partitionCount(this.#producer, topic));
     // The program may skip a refused record, which must not take the other records of its batch with it.
@@ -83,6 +103,7 @@ export class AtLeastOnce implements Commits {
     this.copies = copies;
     this.#send = (records) => resender.send(records).then(allWritten);
     this.output = new TaskOutput(this.#send, { countOf, onNone: onNoPartition }, onRefused, times);
+    this.output.onFirstRecord = options.onFirstRecord;
   }
 
   get producer(): Producer {
@@ -127,6 +148,7 @@ export class AtLeastOnce implements Commits {
 }
 
 export class ExactlyOnce implements Commits {
+  readonly intervalMs: number;
   readonly output: TaskOutput;
   readonly copies: OffsetCopies;
   readonly #send: SendRecords;
@@ -139,12 +161,16 @@ export class ExactlyOnce implements Commits {
   /** Whether the producer must be replaced before the next transaction. */
   #isGivenUp = false;
   #isAbandoned = false;
+  readonly #clock: Clock;
+  /** The timeout of the next producer's transactions, unless the program has set one. */
+  #timeoutMs: number;
+  #beganMs = 0;
 
-  constructor(
-    { client, copies, group, missingTopics, onNoPartition, times }: CommitsOptions,
-    transactionalId: string,
-    commitIntervalMs: number,
-  ) {
+  constructor(options: CommitsOptions, transactionalId: string) {
+    const { client, copies, group, missingTopics, onNoPartition, times } = options;
+    this.intervalMs = options.intervalMs ?? exactlyOnceIntervalMs;
+    this.#timeoutMs = this.intervalMs + transactionMarginMs;
+    this.#clock = options.clock;
     this.#group = group;
     this.#newProducer = () =>
       new Producer({
@@ -154,7 +180,7 @@ export class ExactlyOnce implements Commits {
         acks: "all",
         idempotent: true,
         transactionalId,
-        transactionTimeoutMs: client.transactionTimeoutMs ?? commitIntervalMs + transactionMarginMs,
+        transactionTimeoutMs: client.transactionTimeoutMs ?? this.#timeoutMs,
         allowAutoTopicCreation: false,
       });
     this.#producer = this.#newProducer();
@@ -162,6 +188,7 @@ export class ExactlyOnce implements Commits {
     this.copies = copies;
     this.#send = (records) => missingTopics.watch(records, this.#open().send(records));
     this.output = new TaskOutput(this.#send, { countOf, onNone: onNoPartition }, null, times);
+    this.output.onFirstRecord = options.onFirstRecord;
   }
 
   get producer(): Producer {
@@ -193,8 +220,11 @@ export class ExactlyOnce implements Commits {
     // Records whose partitions are still being chosen will open a transaction.
     if (this.#transaction === null && offsets.length === 0 && this.output.isEmpty) return saveOnlyCopies();
     const transaction = this.#open();
+    // Slow functions of the program would let each attempt time out. If this one fails, the next gets more time.
+    const processingMs = this.#clock.monotonicMs() - this.#beganMs;
+    this.#timeoutMs = Math.max(this.#timeoutMs, Math.min(Math.ceil(3 * processingMs), transactionTimeoutMsMax));
     if (offsets.length > 0) await this.#group.withSteadyEpoch((group) => transaction.sendOffsets(offsets, group));
-    const copies = this.copies.recordsOf(offsets);
+    const copies = this.copies.recordsOf(offsets, { isExactlyOnce: true });
     await this.output.written();
     // The producer is flushed, so that the commit does not wait for the copies to linger.
     if (copies.length > 0) await Promise.all([this.#send(copies), this.#producer.flush()]);
@@ -229,6 +259,7 @@ export class ExactlyOnce implements Commits {
   }
 
   #open(): Transaction {
+    if (this.#transaction === null) this.#beganMs = this.#clock.monotonicMs();
     this.#transaction ??= this.#producer.beginTransaction();
     return this.#transaction;
   }

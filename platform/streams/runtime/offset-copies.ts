@@ -24,6 +24,7 @@ import { StreamsError } from "../errors.ts";
 import type { StreamsOptions } from "../options.ts";
 import { alert } from "./alerts.ts";
 import { acceptDivergence } from "./diverged-input.ts";
+import type { ProcessingGuarantee } from "./options.ts";
 import { placeOf } from "./restore.ts";
 
 type RestoreOffsets = "always" | "expired" | "never";
@@ -42,8 +43,8 @@ export interface OffsetCopiesOptions {
   readonly admin: Admin;
   /** Looks up topics and their ends, records of open transactions included. */
   readonly ends: Consumer;
-  /** Makes a consumer of committed records. */
-  readonly newReader: () => Consumer;
+  /** Makes a consumer, by default of committed records. */
+  readonly newReader: (isolationLevel?: "read_uncommitted") => Consumer;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -53,7 +54,15 @@ interface StoredCopy extends OffsetCopy {
   readonly metadata: CommittedOffset["metadata"];
   /** One of the changelogs. If it was created again, the application was reset, and the copy's state is gone. */
   readonly state: { readonly topic: string; readonly topicId: string } | null;
+  /** Whether it was written in a transaction. An application that names no guarantee keeps that of its copies. */
+  readonly isExactlyOnce?: true;
 }
+
+const newTopic = (applicationId: string): OffsetCopyTopic<StoredCopy> =>
+  new OffsetCopyTopic(
+    applicationId,
+    (problem, cause) => new StreamsError(`${problem}: delete that topic, or set restoreOffsets to "never"`, { cause }),
+  );
 
 export class OffsetCopies {
   readonly #options: OffsetCopiesOptions;
@@ -67,11 +76,7 @@ export class OffsetCopies {
 
   constructor(options: OffsetCopiesOptions) {
     this.#options = options;
-    this.#topic = new OffsetCopyTopic(
-      options.applicationId,
-      (problem, cause) =>
-        new StreamsError(`${problem}: delete that topic, or set restoreOffsets to "never"`, { cause }),
-    );
+    this.#topic = newTopic(options.applicationId);
     this.#isKept = options.restores === "never" ? false : null;
   }
 
@@ -86,6 +91,18 @@ export class OffsetCopies {
       this.#logs.set(name, { id, ancestors });
     for (const input of inputs) this.#readIds.set(placeOf(input), this.#logOf(input.topic).id);
     await this.#topic.readToEnd(this.#options, signal);
+  }
+
+  /** The guarantee with which the copies were written. Null if there are none yet. */
+  async storedGuarantee(signal: AbortSignal): Promise<ProcessingGuarantee | "unavailable" | null> {
+    this.#isKept ??= await this.#prepareTopic(signal);
+    if (!this.#isKept) return "unavailable";
+    // A reader of committed records would wait for the open transaction of a killed instance.
+    const newReader = () => this.#options.newReader("read_uncommitted");
+    const topic = newTopic(this.#options.applicationId);
+    await topic.readToEnd({ ...this.#options, newReader }, signal);
+    if (topic.isEmpty) return null;
+    return topic.all.some(({ isExactlyOnce }) => isExactlyOnce) ? "exactly_once_v2" : "at_least_once";
   }
 
   /** For the consumer's option `onCopy`. */
@@ -145,9 +162,9 @@ export class OffsetCopies {
   }
 
   /** The records to write in the commit of these offsets. */
-  recordsOf(offsets: readonly CommittedOffset[]): ProducerRecord[] {
+  recordsOf(offsets: readonly CommittedOffset[], mark?: Pick<StoredCopy, "isExactlyOnce">): ProducerRecord[] {
     if (!this.#isKept) return [];
-    return offsets.map((offset) => this.#topic.recordOf(offset, this.#copyOf(offset)));
+    return offsets.map((offset) => this.#topic.recordOf(offset, { ...this.#copyOf(offset), ...mark }));
   }
 
   onCommitted(offsets: readonly CommittedOffset[]): void {

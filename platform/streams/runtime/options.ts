@@ -20,7 +20,8 @@ export type UncaughtErrorDecision = "replaceThread" | "shutDownClient" | "shutDo
 export interface KafkaStreamsOptions extends StreamsOptions, ClientOptions {
   /**
    * "exactly_once_v2": results, state and offsets are committed in one transaction, so consumers that read committed records see each result once, whatever
-   * fails. Default: "at_least_once", which may repeat results after a failure.
+   * fails. "at_least_once" may repeat results after a failure. Default: "exactly_once_v2". But an application that has run at least once
+   * stays so, and one that cannot use transactions falls back to it. Both log a warning with the reason.
    */
   readonly processingGuarantee?: ProcessingGuarantee;
   /**
@@ -40,6 +41,11 @@ export interface KafkaStreamsOptions extends StreamsOptions, ClientOptions {
    * `group.instance.id`.
    */
   readonly groupInstanceId?: string;
+  /**
+   * A name that only this instance has, and that it keeps across restarts. It is part of the transactional ids, so a
+   * restart aborts a killed instance's transaction at once. Default: `groupInstanceId`, or else a random name.
+   */
+  readonly instanceName?: string;
   /**
    * After this long without a heartbeat, other instances get the tasks of this one. With the streams protocol, the
    * application sets it for its whole group, within the brokers' limits. Default: 45,000. Kafka's `session.timeout.ms`.
@@ -67,8 +73,8 @@ export interface KafkaStreamsOptions extends StreamsOptions, ClientOptions {
    */
   readonly probingRebalanceIntervalMs?: number;
   /**
-   * "read_committed": records of aborted and open transactions are not processed. Default: "read_uncommitted", but
-   * always "read_committed" with "exactly_once_v2". Kafka's `isolation.level`.
+   * "read_committed": records of aborted and open transactions are not processed. That is the default, and
+   * "exactly_once_v2" needs it. Kafka's `isolation.level`.
    */
   readonly isolationLevel?: "read_committed" | "read_uncommitted";
   /**
@@ -111,7 +117,7 @@ export interface KafkaStreamsOptions extends StreamsOptions, ClientOptions {
    * wakes it at once, but new partitions may wait this long. Default: 100.
    */
   readonly idleSleepMsMax?: number;
-  /** The time between two commits, in milliseconds. Default: 30,000, or 100 with "exactly_once_v2". Kafka's `commit.interval.ms`. */
+  /** The time between two commits, in milliseconds. Default: 100 with exactly-once, otherwise 30,000. Kafka's `commit.interval.ms`. */
   readonly commitIntervalMs?: number;
   /**
    * How often processed records of the application's repartition topics are deleted. Default: 30,000. Kafka's `repartition.purge.interval.ms`.
@@ -160,10 +166,11 @@ export interface KafkaStreamsOptions extends StreamsOptions, ClientOptions {
   readonly bufferedRecordsMax?: number;
 }
 
+/** The default of `commitIntervalMs` with exactly-once. */
+export const exactlyOnceIntervalMs = 100;
+
 export interface ResolvedOptions {
-  readonly isExactlyOnce: boolean;
   readonly autoOffsetReset: OffsetReset;
-  readonly commitIntervalMs: number;
   readonly repartitionPurgeIntervalMs: number;
   readonly stateDirectory: string;
   readonly bufferedRecordsMax: number;
@@ -198,14 +205,13 @@ export function resolveOptions(options: KafkaStreamsOptions, temporaryDirectory:
   const isExactlyOnce = processingGuarantee === "exactly_once_v2";
   const numbers = {
     bufferedRecordsMax,
-    commitIntervalMs: commitIntervalMs ?? (isExactlyOnce ? 100 : 30_000),
     idleSleepMsMax: options.idleSleepMsMax ?? 100,
     repartitionPurgeIntervalMs,
     stateCleanupDelayMs,
     streamThreads,
     taskTimeoutMs,
   };
-  for (const [name, value] of Object.entries(numbers))
+  for (const [name, value] of Object.entries({ ...numbers, commitIntervalMs: commitIntervalMs ?? 1 }))
     if (!(Number.isSafeInteger(value) && value >= 1))
       throw new RangeError(`${name} is ${value}: it must be an integer of at least 1`);
   const { autoOffsetReset = "earliest", cacheBytesMax, futureMsMax, maxTaskIdleMs, resultAheadMsMax } = options;
@@ -216,9 +222,10 @@ export function resolveOptions(options: KafkaStreamsOptions, temporaryDirectory:
   if (maxTaskIdleMs !== undefined && !(typeof maxTaskIdleMs === "number" && !Number.isNaN(maxTaskIdleMs)))
     throw new RangeError(`maxTaskIdleMs is ${maxTaskIdleMs}: it must be a number`);
   const transactionTimeoutMs = options.clients?.producer?.transactionTimeoutMs;
-  if (isExactlyOnce && transactionTimeoutMs !== undefined && transactionTimeoutMs < numbers.commitIntervalMs)
+  const transactionMs = commitIntervalMs ?? exactlyOnceIntervalMs;
+  if (isExactlyOnce && transactionTimeoutMs !== undefined && transactionTimeoutMs < transactionMs)
     throw new RangeError(
-      `transactionTimeoutMs is ${transactionTimeoutMs}: it must be at least commitIntervalMs, ${numbers.commitIntervalMs}, because a transaction lasts until the next commit`,
+      `transactionTimeoutMs is ${transactionTimeoutMs}: it must be at least commitIntervalMs, ${transactionMs}, because a transaction lasts until the next commit`,
     );
   promiseTimeoutOf(options);
   checkOffsetReset(autoOffsetReset, "autoOffsetReset");
@@ -228,7 +235,6 @@ export function resolveOptions(options: KafkaStreamsOptions, temporaryDirectory:
   return {
     ...numbers,
     outageMsMax,
-    isExactlyOnce,
     autoOffsetReset,
     stateDirectory: stateDirectory ?? `${temporaryDirectory}/blumfeld-streams`,
   };
@@ -307,6 +313,7 @@ export function clientOptionsOf(options: KafkaStreamsOptions): ClientOptions {
     groupProtocol: true,
     standbyReplicas: true,
     groupInstanceId: true,
+    instanceName: true,
     sessionTimeoutMs: true,
     heartbeatIntervalMs: true,
     rebalanceTimeoutMs: true,

@@ -11,7 +11,7 @@ const levelOf = (isNew: boolean, server: Properties, ...query: Properties[]) =>
 
 test("only a new query reads committed records by default, and settings override that", () => {
   expect(levelOf(true, {})).toBe("read_committed");
-  expect(levelOf(false, {})).toBeUndefined();
+  expect(levelOf(false, {})).toBe("read_uncommitted");
   expect(levelOf(true, uncommitted)).toBe("read_uncommitted");
   expect(levelOf(true, {}, uncommitted)).toBe("read_uncommitted");
   expect(levelOf(false, {}, { "processing.guarantee": "exactly_once_v2" })).toBe("read_committed");

@@ -1,12 +1,15 @@
 // Makes the Streams application of a query, with the server's settings and memory.
 import type { ConsumerInterceptor, PartitionOffset, PositionGap } from "@blumfeld/client";
+import type { Guarantee } from "@blumfeld/core/freshness";
 import type { User } from "@blumfeld/service";
 import { KafkaStreams, type KafkaStreamsOptions, StreamsMemory, type Topology } from "@blumfeld/streams";
 import type { Properties, QuerySettings } from "../../base/query-settings.ts";
+import type { PersistentQuery } from "../../catalog/catalog.ts";
 import type { Source } from "../../catalog/source.ts";
 import type { QueryRun, TopicLimits } from "../../plan/index.ts";
 import { streamsOptionsOf, type Tuning } from "../base/streams-settings.ts";
 import type { ServerParts } from "./parts.ts";
+import { guaranteeOf } from "./query-guarantee.ts";
 import type { QueryReport } from "./query-report.ts";
 
 export interface ApplicationOptions {
@@ -19,6 +22,7 @@ export interface ApplicationOptions {
   readonly startOffsets: readonly PartitionOffset[] | undefined;
   /** Whether it skips aborted records if no setting decides that. Default: true. */
   readonly readsCommitted?: boolean;
+  readonly guarantee?: Guarantee;
   readonly report: QueryReport;
   readonly onGap: (gap: PositionGap) => Promise<void>;
   readonly limits?: TopicLimits;
@@ -61,14 +65,19 @@ export class Applications {
     this.#memory = { persistent: memoryOf("persistent"), transient: memoryOf("transient") };
   }
 
+  guaranteeOf(query: PersistentQuery, { unknown }: QuerySettings): Guarantee {
+    return guaranteeOf(query, streamsOptionsOf(this.#serverProperties, Object.fromEntries(unknown)));
+  }
+
   /** Returns the options of Streams for a query: the defaults, overridden by the server's settings and then its own. */
   tuningOf({ unknown }: QuerySettings, readsCommitted = true): Tuning {
     const tuning = streamsOptionsOf(this.#serverProperties, Object.fromEntries(unknown));
     const isExactlyOnce = tuning.processingGuarantee === "exactly_once_v2";
     // A member sends at least three heartbeats in a session's time, so that one that is lost does not end the session.
     const heartbeatIntervalMs = Math.min(5000, Math.floor((tuning.sessionTimeoutMs ?? sessionTimeoutMs) / 3));
-    const isCommitted = isExactlyOnce || (readsCommitted && tuning.isolationLevel === undefined);
-    return { ...defaults, heartbeatIntervalMs, ...tuning, ...(isCommitted && { isolationLevel: "read_committed" }) };
+    const usualLevel = readsCommitted ? "read_committed" : "read_uncommitted";
+    const isolationLevel = isExactlyOnce ? "read_committed" : (tuning.isolationLevel ?? usualLevel);
+    return { ...defaults, heartbeatIntervalMs, ...tuning, isolationLevel };
   }
 
   /**
@@ -92,7 +101,8 @@ export class Applications {
       ...tuning,
       resultAheadMsMax: options.limits?.aheadMsMax,
       // A push query never uses transactions: its rows go to the client at once, and an abort could not take them back.
-      ...(kind === "transient" && { processingGuarantee: "at_least_once", standbyReplicas: undefined }),
+      processingGuarantee: options.guarantee?.level === "exactly-once" ? "exactly_once_v2" : "at_least_once",
+      ...(kind === "transient" && { standbyReplicas: undefined }),
       // A store is always restored from committed records only. A rebuild runs with exactly-once, so a query's
       // changelogs may have aborted records even if it no longer uses transactions.
       clients: {
@@ -102,6 +112,7 @@ export class Applications {
       },
       applicationId,
       clientId,
+      instanceName: clientId,
       startOffsets,
       restoreOffsets: kind === "persistent" ? undefined : "never",
       stateDirectory: stateFolder.pathOf(options.folder),

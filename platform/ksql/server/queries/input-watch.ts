@@ -139,6 +139,17 @@ export class InputWatch {
     this.#refuseIfAhead();
   }
 
+  /** Whether the query's topics have records beyond its committed offsets. Call this after `compare`. */
+  async hasUncommittedInput(): Promise<boolean> {
+    const { admin, topics } = this.#options;
+    const places = this.#described
+      .filter(({ name }) => topics.includes(name))
+      .flatMap(({ name: topic, partitions }) => partitions.map(({ partition }) => ({ topic, partition })));
+    const committed = new Map((await this.#committedOffsets()).map((each) => [nameOf(each), each.offset]));
+    const ends = await (await admin()).listOffsets(places.map((place) => ({ ...place, spec: "latest" })));
+    return ends.some((end) => end.offset > (committed.get(nameOf(end)) ?? 0));
+  }
+
   /**
    * Checks the query's topics periodically until the signal aborts. Now and then, and at the end, it stores the
    * committed offsets in the ledger, so that the next run can detect lost input. It ends early by calling `onChange`:

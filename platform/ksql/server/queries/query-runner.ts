@@ -214,6 +214,7 @@ export class QueryRunner {
       this.running = null;
       this.#taskCounts.clear();
       await application.close({ timeoutMs: closeMsMax }).finally(() => closed.abort());
+      if (application.failure === null) running.crashWatch?.onStored();
       await within(context.timers, closeMsMax, inputsWatched);
       this.#dropped = totalsOf([this.#dropped, droppedAsSkipped(application.droppedRecords())]);
     }

@@ -8,7 +8,7 @@ import {
 } from "@blumfeld/client";
 import { assert, unlessAborted } from "@blumfeld/core/base";
 import { removePredecessors } from "@blumfeld/service";
-import { ResyncWatch, resyncHeader } from "@blumfeld/service/notices";
+import { CrashWatch, ResyncWatch, resyncHeader } from "@blumfeld/service/notices";
 import type { KafkaStreams } from "@blumfeld/streams";
 import { errorText, refusal } from "../../base/errors.ts";
 import type { PersistentQuery, Rebuild } from "../../catalog/catalog.ts";
@@ -34,6 +34,8 @@ export interface QueryInstance {
   readonly table: StoredTable | null;
   readonly inputs: InputWatch;
   readonly failures: RecordFailures;
+  /** Null unless the query is at least once without its user's asking. */
+  readonly crashWatch: CrashWatch | null;
 }
 
 export interface QueryStart {
@@ -70,6 +72,10 @@ export async function startQuery(parts: ServerParts, start: QueryStart, signal: 
   const sources = query.sources.map((name) => query.inputs.sources.get(name)!);
   const failures = new RecordFailures({ queryId: query.id, sources, settings, report, notices, skips });
   const watch = placementWatchOf(start, plan, inputs, notices);
+  const guarantee = applications.guaranteeOf(query, settings);
+  const reason = guarantee.level === "at-least-once" && building === undefined ? guarantee.reason : undefined;
+  const crashWatch =
+    reason === undefined ? null : await unlessAborted(watchCrashes(parts, folder, inputs, reason), signal);
   const application = await applications.create({
     kind: "persistent",
     applicationId,
@@ -79,6 +85,7 @@ export async function startQuery(parts: ServerParts, start: QueryStart, signal: 
     sources,
     startOffsets: inputs.startOffsets,
     readsCommitted: query.readsCommitted === true,
+    guarantee,
     report,
     onGap: inputs.onGap,
     limits,
@@ -98,7 +105,16 @@ export async function startQuery(parts: ServerParts, start: QueryStart, signal: 
     },
     topology: (run) => plan.topology(run),
   });
-  return { query, application, table: plan.table, inputs, failures };
+  return { query, application, table: plan.table, inputs, failures, crashWatch };
+}
+
+/** Raises a notice if this server's previous run of the query did not end cleanly, and may have left results behind. */
+async function watchCrashes(parts: ServerParts, folder: string, inputs: InputWatch, reason: string) {
+  const store = await parts.notices.current();
+  const watch = new CrashWatch(store.boardOf(folder), store.marksOf(folder), parts.clientId);
+  if (watch.isAhead && (await inputs.hasUncommittedInput())) await watch.onStart(reason);
+  watch.onResults();
+  return watch;
 }
 
 /**

@@ -310,7 +310,8 @@ export class StreamThread implements ApplicationThread {
   async #loop(): Promise<void> {
     const { signal } = this.#stop;
     const { commits, globalTables, options, processedRecords, retention, running, tasks } = this.#parts;
-    const { commitIntervalMs, repartitionPurgeIntervalMs } = options;
+    const { repartitionPurgeIntervalMs } = options;
+    const commitIntervalMs = commits.intervalMs;
     const meter = this.#meter;
     this.#nextCommitMs = this.#clock.monotonicMs() + commitIntervalMs;
     let nextPurgeMs = this.#clock.monotonicMs() + repartitionPurgeIntervalMs;

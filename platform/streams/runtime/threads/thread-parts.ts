@@ -12,7 +12,8 @@ import { type SentRecord, UnwrittenRecords } from "../../task/unwritten-records.
 import type { Topology } from "../../topology/topology.ts";
 import { alert } from "../alerts.ts";
 import { consumerSettings } from "../client-settings.ts";
-import { AtLeastOnce, type Commits, ExactlyOnce } from "../commits.ts";
+import { AtLeastOnce, type Commits, type CommitsOptions, ExactlyOnce } from "../commits.ts";
+import { DefaultCommits } from "../default-guarantee.ts";
 import { GlobalTables } from "../global-tables.ts";
 import { groupTopology, type TaskPart } from "../group-topology.ts";
 import { InputOffsets } from "../input-offsets.ts";
@@ -98,7 +99,7 @@ export function threadParts(topology: Topology, streams: KafkaStreamsOptions, pl
   const options = resolveOptions(streams, temporaryDirectory());
   const { applicationId, cacheBytesMax = cacheBytesDefault, memory, ports } = streams;
   const { logger } = place;
-  const { bufferedRecordsMax, commitIntervalMs, isExactlyOnce, stateCleanupDelayMs, stateDirectory } = options;
+  const { bufferedRecordsMax, stateCleanupDelayMs, stateDirectory } = options;
   const clock = ports?.clock ?? systemClock;
   const client = clientOptionsOf(streams);
   const { definition } = topology;
@@ -143,19 +144,19 @@ export function threadParts(topology: Topology, streams: KafkaStreamsOptions, pl
   const copies = offsetCopiesOf(streams, client, parts.list, definition, { admin, ends, clock, logger });
   const repartitionTopics = parts.list.flatMap((part) => (part.group.repartitionSources ?? []).map(({ name }) => name));
   const copiesRecords = (streams.deadLetterTopic ?? streams.droppedRecordsTopic) !== undefined;
-  const producing = {
+  const tables = new OutputTables(admin, outputTables(definition, streams), logger);
+  const producing: CommitsOptions = {
     client: { blockMsMax, ...(copiesRecords && { requestBytesMax: copyBytesMax }), ...client, ...clients?.producer },
     copies,
     group,
     missingTopics,
     onNoPartition,
+    onFirstRecord: (topic) => void tables.onFirstRecord(topic),
+    intervalMs: streams.commitIntervalMs,
+    clock,
     times: resultTimesOf(streams, repartitionTopics, { admin, clock, logger }),
   };
-  const commits = isExactlyOnce
-    ? new ExactlyOnce(producing, `${applicationId}-${randomUUID()}-1`, commitIntervalMs)
-    : new AtLeastOnce(producing, (record, error) => unwritten.onRefused(record, error));
-  const tables = new OutputTables(admin, outputTables(definition, streams), logger);
-  commits.output.onFirstRecord = (topic) => void tables.onFirstRecord(topic);
+  const commits = commitsOf(streams, place, producing, { admin, unwritten });
   const processedRecords = new ProcessedRecords(admin, new Set(repartitionTopics), logger);
   const { claims, isWorker, tell } = place;
   const directory = new StateDirectory(
@@ -268,6 +269,23 @@ export function threadParts(topology: Topology, streams: KafkaStreamsOptions, pl
   };
 }
 
+function commitsOf(
+  streams: KafkaStreamsOptions,
+  { logger, name }: ThreadPlace,
+  producing: CommitsOptions,
+  { admin, unwritten }: Pick<ThreadParts, "admin" | "unwritten">,
+): Commits {
+  const { applicationId, groupInstanceId, instanceName = groupInstanceId ?? randomUUID() } = streams;
+  const threadNumber = name.slice(name.lastIndexOf("-") + 1);
+  const transactionalId = `${applicationId}-${instanceName}-${threadNumber}`;
+  const newExactlyOnce = () => new ExactlyOnce(producing, transactionalId);
+  if (streams.processingGuarantee === "exactly_once_v2") return newExactlyOnce();
+  const atLeastOnce = new AtLeastOnce(producing, (record, error) => unwritten.onRefused(record, error));
+  if (streams.processingGuarantee === "at_least_once") return atLeastOnce;
+  const { copies } = producing;
+  return new DefaultCommits({ streams, transactionalId, admin, copies, logger, atLeastOnce, newExactlyOnce });
+}
+
 function outputTopics({ nodes, repartitionTopics }: Topology["definition"], streams: KafkaStreamsOptions): string[] {
   const sinks = [...nodes.values()].flatMap((node) => (node.kind === "sink" ? [node.topic] : []));
   return [...sinks, streams.deadLetterTopic, streams.droppedRecordsTopic].filter(
@@ -312,6 +330,7 @@ function offsetCopiesOf(
     accumulates: [...stores.values()].some(({ accumulates, logging }) => accumulates === true && logging !== false),
     replicationFactor: streams.replicationFactor,
     topicSettings: streams.topicSettings,
-    newReader: () => new Consumer({ ...reading, isolationLevel: "read_committed", autoOffsetReset: "earliest" }),
+    newReader: (isolationLevel) =>
+      new Consumer({ ...reading, isolationLevel: isolationLevel ?? "read_committed", autoOffsetReset: "earliest" }),
   });
 }

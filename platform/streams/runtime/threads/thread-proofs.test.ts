@@ -21,7 +21,7 @@ function setUp(all = 1) {
     inputEnds: async () => ({ timeMs: state.nowMs + 1, ends: at(5), partitions: { own: 1, all } }),
     positions: () => at(state.position),
   };
-  const parts = { consumer, running, parts: { list, update: async () => {} }, options: { commitIntervalMs: 7 } };
+  const parts = { consumer, running, parts: { list, update: async () => {} }, commits: { intervalMs: 7 } };
   const proofs = new ThreadProofs(parts, thread, { wallMs: () => state.nowMs });
   const markAt = (nowMs: number) => {
     state.nowMs = nowMs;

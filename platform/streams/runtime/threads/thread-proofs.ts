@@ -19,7 +19,7 @@ export interface ProofParts {
   readonly consumer: Pick<Consumer, "inputEnds" | "positions">;
   readonly parts: Pick<TaskParts, "list" | "update">;
   readonly running: { readonly tasks: readonly ProvingTask[]; readonly closedCount: number };
-  readonly options: { readonly commitIntervalMs: number };
+  readonly commits: { readonly intervalMs: number };
 }
 
 /** Such records are dropped before a task counts them as processed. */
@@ -52,11 +52,12 @@ export class ThreadProofs {
     this.#thread = thread;
     this.#clock = clock;
     this.#evidence = new Evidence(clock);
-    this.#evidence.intervalMs = parts.options.commitIntervalMs;
     this.#input = new InputProgress(this.#evidence);
   }
 
   report(): ThreadEvidence {
+    // The interval follows from the guarantee, which the thread may not have chosen yet when the proofs begin.
+    this.#evidence.intervalMs = this.#parts.commits.intervalMs;
     this.onTasks();
     this.#countDrops();
     const { tasks } = this.#parts.running;
