@@ -194,6 +194,7 @@ export class PostgresReader implements ChangeReader {
       offset: run.from,
       onStream: (stream, changes) => {
         const upkeep = new Upkeep(running, stream, changes, watch);
+        upkeep.hasSnapshot = plan.reads === "snapshot";
         this.#upkeep = upkeep;
         return () => upkeep.work();
       },

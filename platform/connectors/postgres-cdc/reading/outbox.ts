@@ -1,5 +1,6 @@
 // Creates an outbox table, and keeps it small: deletes its rows once their records are in Kafka.
 
+import { counted, someOf } from "@blumfeld/core/base";
 import type { Session } from "../base/database.ts";
 import { parseLsn } from "../base/lsn.ts";
 import type { OutboxSettings } from "../base/settings.ts";
@@ -23,6 +24,35 @@ const recordColumns = `id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, topic
 /** The slot belongs to the database and the offsets to a name, so the table's comment says whose they are. */
 const senderPrefix = "Sent by the Blumfeld relay ";
 
+const idsShownMax = 5;
+
+/**
+ * The transaction since which the publication $2 sends the inserts into the table $1. The result has no row if it does
+ * not. The log has only the rows of later transactions for the connector, however far that has read.
+ */
+const publishedSince = `SELECT coalesce(r.xmin, p.xmin) AS xid FROM pg_catalog.pg_publication p
+  LEFT JOIN pg_catalog.pg_publication_rel r ON r.prpubid = p.oid AND r.prrelid = to_regclass($1)
+  WHERE p.pubname = $2 AND p.pubinsert AND EXISTS (SELECT 1 FROM pg_catalog.pg_publication_tables t
+    WHERE t.pubname = p.pubname AND format('%I.%I', t.schemaname, t.tablename) = (SELECT format('%I.%I', n.nspname, c.relname)
+      FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace WHERE c.oid = to_regclass($1)))`;
+
+// A type, because an interface does not count as a record of strings.
+type OutboxRow = {
+  readonly id: string;
+  /** The transaction that has inserted it. */
+  readonly xid: string;
+  /** The result of `publishedSince`. */
+  readonly published: string | null;
+  /** "true" if the row was inserted while the table was published. */
+  readonly logged: string | null;
+};
+
+export interface CleaningFacts {
+  readonly publication: string;
+  /** Whether this run has begun with a snapshot. */
+  readonly hasSnapshot: boolean;
+}
+
 export class Outbox {
   readonly #settings: OutboxSettings;
   #mayBeClosed: boolean;
@@ -32,7 +62,10 @@ export class Outbox {
    * The rows to delete next, and a position in the database's log that comes after all their inserts. They are deleted once Kafka has everything up to this
    * position.
    */
-  #seen: { readonly ids: readonly string[]; readonly lsn: bigint } | null = null;
+  #seen: { readonly rows: readonly OutboxRow[]; readonly lsn: bigint } | null = null;
+  /** The result of `publishedSince` at this run's first cleaning. */
+  #firstPublished: string | null | undefined;
+  #notice: string | null = null;
 
   constructor(session: Session, settings: OutboxSettings) {
     const [namespace, name] = settings.table.split(".");
@@ -84,23 +117,63 @@ export class Outbox {
 
   /**
    * Deletes rows whose records are in Kafka. Call this from time to time; `storedLsn` is the place in the write-ahead log up to which Kafka has everything.
+   * Returns a notice if rows stay because the connector has never got them, and otherwise null.
    */
-  async clean(storedLsn: bigint): Promise<void> {
+  async clean(storedLsn: bigint, { hasSnapshot, publication }: CleaningFacts): Promise<string | null> {
     if (this.#seen !== null) {
-      if (storedLsn < this.#seen.lsn) return;
-      const { ids } = this.#seen;
+      if (storedLsn < this.#seen.lsn) return this.#notice;
+      const { rows } = this.#seen;
       this.#seen = null;
+      // A table that was created again may have given the same id to another row.
       await this.#session.query(
-        `DELETE FROM ${this.#table} AS o USING unnest($1::text[]) AS stored (id) WHERE o.id::text = stored.id`,
-        [`{${ids.map((id) => `"${id.replace(/["\\]/g, "\\$&")}"`).join(",")}}`],
+        `DELETE FROM ${this.#table} AS o USING unnest($1::text[], $2::text[]) AS stored (id, xid)
+         WHERE o.id::text = stored.id AND o.xmin::text = stored.xid`,
+        [textArray(rows.map(({ id }) => id)), textArray(rows.map(({ xid }) => xid))],
       );
     }
-    const rows = await this.#session.query<{ id: string }>(
-      `SELECT id::text AS id FROM ${this.#table} LIMIT ${rowsMax}`,
+    const all = await this.#session.query<OutboxRow>(
+      `WITH published AS (${publishedSince})
+       SELECT id::text AS id, xmin::text AS xid, (SELECT xid::text FROM published) AS published,
+         (SELECT age(xid) NOT BETWEEN 0 AND age(o.xmin) FROM published)::text AS logged
+       FROM ${this.#table} AS o ORDER BY logged DESC LIMIT ${rowsMax}`,
+      [this.#table, publication],
     );
-    if (rows.length === 0) return;
+    // A snapshot has sent the rows from before the publication, unless the table has joined that anew since.
+    if (this.#firstPublished === undefined) this.#firstPublished = await this.#publishedXid(publication);
+    const isSent = ({ logged, published }: OutboxRow): boolean =>
+      logged === "true" || (hasSnapshot && published !== null && published === this.#firstPublished);
+    const open = all.filter(({ id }) => !this.#settings.skippedIds.includes(id));
+    this.#notice = unsentNotice(
+      this.#settings.table,
+      open.filter((row) => !isSent(row)),
+    );
+    const rows = open.filter(isSent);
+    if (rows.length === 0) return this.#notice;
     const [now] = await this.#session.query<{ lsn: string }>("SELECT pg_current_wal_insert_lsn() AS lsn");
-    const ids = rows.map(({ id }) => id).filter((id) => !this.#settings.skippedIds.includes(id));
-    this.#seen = { ids, lsn: parseLsn(now!.lsn) };
+    this.#seen = { rows, lsn: parseLsn(now!.lsn) };
+    return this.#notice;
   }
+
+  async #publishedXid(publication: string): Promise<string | null> {
+    const [found] = await this.#session.query(`SELECT xid::text AS xid FROM (${publishedSince}) AS published`, [
+      this.#table,
+      publication,
+    ]);
+    return found?.xid ?? null;
+  }
+}
+
+const textArray = (texts: readonly string[]): string =>
+  `{${texts.map((text) => `"${text.replace(/["\\]/g, "\\$&")}"`).join(",")}}`;
+
+function unsentNotice(table: string, rows: readonly OutboxRow[]): string | null {
+  if (rows.length === 0) return null;
+  const ids = someOf(
+    rows.map(({ id }) => id),
+    idsShownMax,
+  );
+  return (
+    `The outbox ${table} has ${counted(rows.length, "row")} from a time when its publication lacked the table, as after a restore of a dump: ${ids}. ` +
+    "The relay has not sent these rows, and keeps them. Once the publication has the table, delete them, and insert those again that their topics lack."
+  );
 }

@@ -4,7 +4,7 @@ import type { TaskReport } from "@blumfeld/connect";
 import { housekeepingMs } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
 import { heartbeatRecord, positionRecord } from "../../cdc/index.ts";
-import { isConfirmed, outboxOf } from "../base/settings.ts";
+import { isConfirmed, outboxOf, publicationOf } from "../base/settings.ts";
 import type { ReplicationStream } from "../replication/replication-stream.ts";
 import type { ChangeStream } from "./change-stream.ts";
 import { CheckPace } from "./check-pace.ts";
@@ -26,6 +26,8 @@ const outboxCheckMs = 5000;
 const waitingMax = 1000;
 
 export class Upkeep {
+  /** Whether the run has begun with a snapshot. */
+  hasSnapshot = false;
   readonly #running: Running;
   readonly #stream: ReplicationStream;
   readonly #changes: ChangeStream;
@@ -83,8 +85,10 @@ export class Upkeep {
       // The tables come first, or a new one would be reported as missing from a publication that it is about to join.
       await this.#checkIfDue("setup", () => this.#checkTables().then(() => noticeSetup(this.#running)));
       await this.#outbox?.open(this.#storedLsn);
-      if (this.#outbox !== null && this.#isDue("outbox", housekeepingMs(systemTimers, outboxCheckMs)))
-        await this.#outbox.clean(this.#storedLsn);
+      if (this.#outbox !== null && this.#isDue("outbox", housekeepingMs(systemTimers, outboxCheckMs))) {
+        const facts = { publication: publicationOf(config), hasSnapshot: this.hasSnapshot };
+        this.#running.notices.set("outbox", await this.#outbox.clean(this.#storedLsn, facts));
+      }
     } finally {
       this.#isWorking = false;
     }
