@@ -11,7 +11,7 @@ import { readConnectorFile } from "../connect/connector-file.ts";
 import { dryRun } from "../connect/dry-run.ts";
 import type { newPlugIn } from "../connect/plug-in/new-plug-in.ts";
 import { clientAt, clientOf, type WorkerFlags, withWorker, workerAddress } from "../connect/worker-flags.ts";
-import { freshnessColumn, heldBackLines } from "../freshness/freshness-text.ts";
+import { freshnessColumn, guaranteeColumn, heldBackLines } from "../freshness/freshness-text.ts";
 import { surveyPipelines } from "../freshness/survey-pipelines.ts";
 
 const examples = `
@@ -132,6 +132,7 @@ async function list(io: CliIo, flags: ConnectorFlags): Promise<void> {
           { title: "WORKER", cell: ({ worker }) => worker },
           { title: "NOTICES", align: "right", cell: (row) => row.notices.length },
           freshnessColumn,
+          guaranteeColumn,
         ],
         rows,
       ) +

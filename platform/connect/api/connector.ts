@@ -73,7 +73,7 @@ export interface SourceConnector<S extends PluginSettings = PluginSettings> exte
   startTask(context: SourceTaskContext<S>): Promise<SourceTask> | SourceTask;
   /**
    * Whether the source can deliver exactly once: a task that starts again at the stored offsets must not read any record a second time. Without this method
-   * that is unknown, and the worker refuses `exactly.once.support=required`.
+   * that is unknown: the source is at least once by default, and the worker refuses `exactly.once.support=required`.
    */
   exactlyOnceSupport?(settings: SettingsOf<S>): boolean;
   /** Whether the tasks can say themselves where a transaction ends (`transaction.boundary=connector`). */
@@ -105,6 +105,8 @@ export interface SinkConnector<S extends PluginSettings = PluginSettings> extend
    * that ExtractNewRecordState would drop, as records without a value.
    */
   readonly followsChanges?: boolean;
+  /** Whether a record that comes again after a crash leaves the other system as it was, as with an upsert. Default: false. */
+  ignoresRepeats?(config: Config): boolean;
   /** Defaults for the tasks' consumers. The user's settings override them. */
   consumerDefaults?(settings: SettingsOf<S>): Pick<ConsumerOptions, "isolationLevel" | "assignors">;
   /**

@@ -3,6 +3,7 @@
 import type { Owner } from "@blumfeld/service";
 import type { Config } from "../api/connector.ts";
 import type { TargetState } from "../runtime/runtime.ts";
+import type { SourceDefault } from "../settings/source-default.ts";
 import type { ConfigRecord, RestartRequest } from "../topics/config-records.ts";
 import type { ClusterConfig, ConnectorEntry } from "./cluster-config.ts";
 
@@ -29,12 +30,13 @@ export function createConnector(
   config: Config,
   target: TargetState | null,
   owner: Owner | null = null,
+  sourceDefault?: SourceDefault,
 ): ConfigRecord[] {
   if (state.connectors.has(connector)) throw new HerderError(409, `Connector ${connector} already exists`);
   return [
     // The target state is written first. Otherwise a connector that is created as PAUSED or STOPPED would run for a moment.
     ...(target === null ? [] : [{ kind: "target", connector, target } as const]),
-    ...changeConnector(connector, config, owner),
+    ...changeConnector(connector, config, owner, undefined, sourceDefault),
   ];
 }
 
@@ -44,12 +46,13 @@ export function changeConnector(
   config: Config,
   owner: Owner | null = null,
   before?: ConnectorEntry,
+  sourceDefault?: SourceDefault,
 ): ConfigRecord[] {
   const isPassedOn = before !== undefined && before.owner?.name !== owner?.name;
   return [
     // The tasks have the secrets of the previous owner, so they end first.
     ...(isPassedOn ? [{ kind: "commit", connector, taskCount: 0 } as const] : []),
-    { kind: "connector", connector, config, ...(owner && { owner }) },
+    { kind: "connector", connector, config, ...(owner && { owner }), ...(sourceDefault && { sourceDefault }) },
   ];
 }
 

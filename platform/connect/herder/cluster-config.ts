@@ -8,12 +8,12 @@
 import type { Owner } from "@blumfeld/service";
 import type { Config } from "../api/connector.ts";
 import type { TargetState } from "../runtime/runtime.ts";
+import type { StoredConfig } from "../settings/source-default.ts";
 import type { ConfigRecord, RestartRequest, SessionKey } from "../topics/config-records.ts";
 import { connectorItem, taskItem, type WorkItem } from "./work.ts";
 
-export interface ConnectorEntry {
+export interface ConnectorEntry extends StoredConfig {
   readonly name: string;
-  readonly config: Config;
   /** The user as whom the connector runs. Null: it runs as the worker. */
   readonly owner: Owner | null;
   /** The offset of the record with this configuration. A connector that runs with the configuration of an earlier record is out of date. */
@@ -104,7 +104,7 @@ export class ClusterConfig {
     this.#nextOffset = offset + 1;
     switch (record.kind) {
       case "connector":
-        return this.#replayConnector(record.connector, record.config, record.owner ?? null, offset);
+        return this.#replayConnector(record, offset);
       case "task": {
         const { connector, task } = record.id;
         const tasks = this.#uncommitted.get(connector) ?? new Map<number, Config>();
@@ -133,7 +133,8 @@ export class ClusterConfig {
     }
   }
 
-  #replayConnector(name: string, config: Config | null, owner: Owner | null, offset: number): void {
+  #replayConnector(record: Extract<ConfigRecord, { kind: "connector" }>, offset: number): void {
+    const { config, connector: name, owner = null, sourceDefault } = record;
     if (config === null) {
       this.#connectors.delete(name);
       this.#uncommitted.delete(name);
@@ -148,7 +149,7 @@ export class ClusterConfig {
       configOfTasks: null,
       isInconsistent: false,
     };
-    this.#connectors.set(name, { ...known, config, owner, configOffset: offset });
+    this.#connectors.set(name, { ...known, config, owner, sourceDefault, configOffset: offset });
   }
 
   #replayCommit(name: string, taskCount: number, offset: number): void {

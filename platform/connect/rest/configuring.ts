@@ -36,12 +36,14 @@ export async function configure(parts: RestParts, request: RestRequest, wish: Co
       what: changedSettings(stored?.config ?? {}, config) + changedOwner(stored?.owner, owner),
       ...(owner && { owner: `User:${owner.name}` }),
     });
+    const sourceDefault = await worker.sourceDefaultOf(name, config, owner);
     let isOutdated = false;
     await worker.change((state) => {
-      if (creation !== undefined) return changes.createConnector(state, name, config, creation.target, owner);
+      if (creation !== undefined)
+        return changes.createConnector(state, name, config, creation.target, owner, sourceDefault);
       // Another request may have changed the connector, and even its owner, during the checks.
       isOutdated = state.connectors.get(name)?.configOffset !== stored?.configOffset;
-      return isOutdated ? [] : changes.changeConnector(name, config, owner, stored);
+      return isOutdated ? [] : changes.changeConnector(name, config, owner, stored, sourceDefault);
     });
     if (isOutdated) continue;
     parts.audit.access(request.user.name, { operation: "write", type: "connector", name }, true);

@@ -18,6 +18,7 @@ export interface ConnectorFacts extends Pick<ConnectorEntry, "name" | "config" |
   readonly notices: readonly Notice[];
   readonly tasks: readonly TaskEvidence[];
   readonly canProve: boolean;
+  readonly guarantee?: Step["guarantee"];
   /** The source connector that a sink's settings name, if there is no such connector. */
   readonly missingSource?: string | undefined;
   /** Removes from a trace what its reader may not see. */
@@ -37,6 +38,7 @@ export function connectorSteps(connectors: readonly ConnectorFacts[]): Step[] {
       stageCount: 1,
       obstacle: obstacleOf(facts),
       losses: lossesOf(facts.notices, writes),
+      guarantee: facts.guarantee,
     };
   });
 }

@@ -29,6 +29,7 @@ function factsOf(
     config,
     target,
     isSink: plugins.connector(config["connector.class"] ?? "")?.type === "sink",
+    guarantee: worker.runtime.guaranteeOf?.(entry),
     statuses,
     hide,
     usedTopics: worker.statuses.topicsOf(name),

@@ -6,6 +6,7 @@ import { existing } from "../herder/changes.ts";
 import type { ConnectorEntry } from "../herder/cluster-config.ts";
 import { connectorItem, taskItem } from "../herder/work.ts";
 import type { Worker } from "../service/worker.ts";
+import { runningConfigOf } from "../settings/source-default.ts";
 import type { Status } from "../topics/status-records.ts";
 import { jsonAnswer } from "./exact-json.ts";
 import { noticesOf, withRepair } from "./notices.ts";
@@ -84,7 +85,7 @@ export function declareReading(declare: Declare, parts: RestParts): void {
     }
     // A running source's offsets are outdated at once anyway. Users and `blum lake add` act on those of a stopped one.
     const part = entry.target === "STOPPED" ? "shared" : "recent";
-    return jsonAnswer({ offsets: await worker.runtime.offsets(name, config, owner, part) });
+    return jsonAnswer({ offsets: await worker.runtime.offsets(name, runningConfigOf(entry), owner, part) });
   });
 }
 

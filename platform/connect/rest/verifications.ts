@@ -2,6 +2,7 @@
 // runs all comparisons, so that any worker can be asked for their progress.
 import { answer, HttpError } from "@blumfeld/service";
 import { existing } from "../herder/changes.ts";
+import { runningConfigOf } from "../settings/source-default.ts";
 import type { SourceEntry } from "../verify/copies.ts";
 import type { CopyFacts, VerificationRequest } from "../verify/verification.ts";
 import type { Verifier } from "../verify/verifier.ts";
@@ -34,8 +35,8 @@ export function declareVerifications(declare: Declare, parts: RestParts): void {
       user: request.user.name,
       authorize: (facts) => requireRows(parts, request, facts),
       offsetsOf(name) {
-        const { config, owner } = existing(worker.config, name);
-        return worker.runtime.offsets(name, config, owner, "whole");
+        const entry = existing(worker.config, name);
+        return worker.runtime.offsets(name, runningConfigOf(entry), entry.owner, "whole");
       },
     });
     return answer({ status: 202, body });

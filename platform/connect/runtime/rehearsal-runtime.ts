@@ -21,6 +21,8 @@ export function rehearsalRuntime(runtime: ConnectRuntime, listener: RuntimeListe
     stopTasks: nothing,
     fenceTasks: nothing,
     offsets: (...all) => runtime.offsets(...all),
+    sourceDefaultOf: runtime.sourceDefaultOf?.bind(runtime),
+    guaranteeOf: runtime.guaranteeOf?.bind(runtime),
     alterOffsets: refuse,
     resetOffsets: refuse,
     hasStoredOffsets: (name) => runtime.hasStoredOffsets(name),

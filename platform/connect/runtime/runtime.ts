@@ -1,9 +1,10 @@
 // What the herder needs from the runtime. Both are parts of a Connect worker: the herder decides which connectors and tasks run on which worker, the runtime
 // runs them and reports their state.
-import type { TaskEvidence } from "@blumfeld/core/freshness";
+import type { Guarantee, TaskEvidence } from "@blumfeld/core/freshness";
 import type { Owner } from "@blumfeld/service";
 import type { Config, SourceOffset } from "../api/connector.ts";
 import type { TableResyncs } from "../api/resync.ts";
+import type { SourceDefault, StoredConfig } from "../settings/source-default.ts";
 
 export interface TaskId {
   readonly connector: string;
@@ -80,6 +81,15 @@ export interface ConnectRuntime {
   resyncsOf?(id: TaskId): TableResyncs | "none" | "not running";
   /** What a task has proven about its output. Null if this worker does not have the task. */
   evidenceOf?(id: TaskId): { readonly evidence: TaskEvidence; readonly canProve: boolean } | null;
+  /** What to store with a source's new configuration, whose previous one had `before`. Undefined for a sink. */
+  sourceDefaultOf?(
+    name: string,
+    config: Config,
+    owner: Owner | null,
+    before?: SourceDefault,
+  ): Promise<SourceDefault | undefined>;
+  /** Undefined if this worker lacks the plug-in. */
+  guaranteeOf?(stored: StoredConfig): Guarantee | undefined;
   /** Commits what these tasks have done, and ends them within `task.shutdown.graceful.timeout.ms`. */
   stopTasks(ids: readonly TaskId[]): Promise<void>;
   /**

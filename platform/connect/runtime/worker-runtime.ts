@@ -3,6 +3,7 @@
 
 import { Producer } from "@blumfeld/client";
 import { type Meter, timedOut, within } from "@blumfeld/core/base";
+import type { Guarantee } from "@blumfeld/core/freshness";
 import { problem, SettingsRefused } from "@blumfeld/core/settings";
 import { FileDisk } from "@blumfeld/host/disk";
 import type { Owner } from "@blumfeld/service";
@@ -12,6 +13,7 @@ import type { TableResyncs } from "../api/resync.ts";
 import { createPipelines } from "../pipeline/index.ts";
 import type { PluginTable } from "../plugins/index.ts";
 import { runtimeSettings } from "../settings/runtime-settings.ts";
+import type { SourceDefault, StoredConfig } from "../settings/source-default.ts";
 import type { TaskControl } from "./base/task-control.ts";
 import { TaskCounts } from "./base/task-counts.ts";
 import {
@@ -25,11 +27,13 @@ import {
 } from "./base/worker-parts.ts";
 import { refusedOverrides, sourceProducerOptions, transactionalIdOf } from "./clients/client-settings.ts";
 import { secretsOf } from "./config/secrets.ts";
+import { connectorGuarantee } from "./connector-guarantee.ts";
 import { ConnectorOffsetsApi } from "./connector-offsets-api.ts";
 import { Restarts } from "./errors/restarts.ts";
 import { registerConnectMetrics } from "./metrics.ts";
 import type { ConnectRuntime, OffsetPart, RuntimeListener, TargetState, TaskId, TaskStart } from "./runtime.ts";
 import { runSinkTask } from "./sink/start-sink-task.ts";
+import { findSourceDefault } from "./source/find-default.ts";
 import { openOffsetFile } from "./source/offset-file-table.ts";
 import { OffsetStore, offsetTopic } from "./source/offset-store.ts";
 import { runSourceTask } from "./source/start-source-task.ts";
@@ -166,6 +170,18 @@ class WorkerRuntime implements ConnectRuntime {
   evidenceOf(id: TaskId) {
     const counts = this.#tasks.get(keyOf(id))?.counts;
     return counts === undefined ? null : { evidence: counts.evidence.report(), canProve: counts.canProve };
+  }
+
+  async sourceDefaultOf(name: string, config: Config, owner: Owner | null, before?: SourceDefault) {
+    const connector = connectorOf(this.#parts.plugins, config);
+    if (connector.kind !== "source") return undefined;
+    return findSourceDefault(this.#parts, { name, connector, config, owner, before });
+  }
+
+  guaranteeOf(stored: StoredConfig): Guarantee | undefined {
+    const { plugins, worker } = this.#parts;
+    const connector = plugins.find("connector", stored.config["connector.class"] ?? "");
+    return connector ? connectorGuarantee(connector, stored, worker) : undefined;
   }
 
   async stopTasks(ids: readonly TaskId[]): Promise<void> {

@@ -28,10 +28,11 @@ export async function createConnectors(paths: readonly string[], parts: RestPart
     }
     // Another worker leads the group. It applies its own connector files, not this worker's.
     if (!worker.isLeader) return logger.info({ path }, "the connectors' files are left to the leader");
+    const sourceDefault = await worker.sourceDefaultOf(name, config, null);
     await worker.change((state) =>
       state.connectors.has(name)
-        ? changes.changeConnector(name, config, null, state.connectors.get(name))
-        : changes.createConnector(state, name, config, target),
+        ? changes.changeConnector(name, config, null, state.connectors.get(name), sourceDefault)
+        : changes.createConnector(state, name, config, target, null, sourceDefault),
     );
     logger.info({ path, connector: name }, "the file's connector was created");
   }

@@ -8,6 +8,7 @@ import { planWork, type Running } from "../herder/plan.ts";
 import { connectorItem, taskItem, taskOf, type WorkItem } from "../herder/work.ts";
 import { TaskSuperseded } from "../runtime/base/task-control.ts";
 import type { ConnectRuntime, TaskId, TaskStart } from "../runtime/runtime.ts";
+import { runningConfigOf } from "../settings/source-default.ts";
 
 /** Operations that only the leader of the workers' group can carry out. */
 export interface LeaderCalls {
@@ -177,7 +178,7 @@ export class WorkKeeper {
     const { isExactlyOnce, leader, runtime } = this.#options;
     const start: TaskStart = {
       id,
-      connectorConfig: entry.config,
+      connectorConfig: runningConfigOf(entry),
       owner: entry.owner,
       taskConfig: entry.taskConfigs[id.task]!,
       target: target === "PAUSED" ? "PAUSED" : "STARTED",

@@ -2,6 +2,7 @@
 // keeps its share of the connectors and tasks running.
 
 import { type Clock, type Logger, OneAtATime, OneAtATimePerKey, type Random, type Timers } from "@blumfeld/core/base";
+import type { Owner } from "@blumfeld/service";
 import type { NoticeStore } from "@blumfeld/service/notices";
 import type { Config, SourceOffset } from "../api/connector.ts";
 import * as changes from "../herder/changes.ts";
@@ -12,6 +13,7 @@ import { connectorItem, connectorOf, isTask, taskItem, taskOf, type WorkItem } f
 import { sinkOffsetsByName } from "../runtime/connector-offsets-api.ts";
 import type { ConnectRuntime, PassingNotice, RuntimeListener, TargetState, TaskId } from "../runtime/runtime.ts";
 import { asksExactlyOnce } from "../settings/connector-settings.ts";
+import { runningConfigOf, type SourceDefault } from "../settings/source-default.ts";
 import type { ConfigRecord, RestartRequest } from "../topics/config-records.ts";
 import type { RunState, StatusRecord } from "../topics/status-records.ts";
 import type { ConfigLog } from "./config-log.ts";
@@ -153,7 +155,7 @@ export class Worker {
           (this.#isLeader ? this : leader).setTaskConfigs(connector, configs, configOffset),
         fence: (connector) => (this.#isLeader ? this.fence(connector) : leader.fence(connector)),
       },
-      isExactlyOnce: (entry) => this.#isExactlyOnce(entry.config),
+      isExactlyOnce: (entry) => this.#isExactlyOnce(runningConfigOf(entry)),
       catchUp: () => configLog.readToEnd(),
       onStopped: (item) => this.#reportStopped(item),
     });
@@ -244,6 +246,13 @@ export class Worker {
     });
   }
 
+  /** What to store beside a new configuration. A connector that was stored without it keeps its guarantee. */
+  async sourceDefaultOf(connector: string, config: Config, owner: Owner | null): Promise<SourceDefault | undefined> {
+    const before = this.config.connectors.get(connector);
+    if (before !== undefined && before.sourceDefault === undefined) return undefined;
+    return this.#runtime.sourceDefaultOf?.(connector, config, owner, before?.sourceDefault);
+  }
+
   setTarget(connector: string, target: TargetState): Promise<void> {
     return this.change((state) => changes.setTarget(state, connector, target));
   }
@@ -270,7 +279,9 @@ export class Worker {
   }
 
   async changeOffsets(connector: string, offsets: readonly SourceOffset[] | null): Promise<void> {
-    const { config, owner } = changes.existing(this.config, connector);
+    const entry = changes.existing(this.config, connector);
+    const { owner } = entry;
+    const config = runningConfigOf(entry);
     if (this.#isExactlyOnce(config)) await this.#fencings.run(connector, () => this.#fence(connector, () => 0));
     if (offsets === null) await this.#runtime.resetOffsets(connector, config, owner);
     else await this.#runtime.alterOffsets(connector, config, offsets, owner);

@@ -194,7 +194,7 @@ export const sourceConnectorSettings = definePluginSettings({
   ),
   "blumfeld.exactly.once": pluginSetting(
     blumfeldOnly(bool(false, medium)),
-    "Whether this source writes its records and offsets in transactions even on workers without exactly.once.source.support.",
+    "Whether this source writes its records and offsets in transactions. If neither this nor the workers' exactly.once.source.support is set, a new source does so where it can.",
     exactlyOnce("Exactly once on any worker"),
   ),
   "offsets.storage.topic": pluginSetting(string(null, low), "A topic of its own for the connector's offsets.", {

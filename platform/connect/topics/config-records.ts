@@ -2,11 +2,18 @@
 import { type Owner, ownerIn } from "@blumfeld/service";
 import type { Config } from "../api/connector.ts";
 import type { TargetState, TaskId } from "../runtime/runtime.ts";
-import { type JsonFields, jsonFields, type TopicRecord } from "./json-records.ts";
+import type { SourceDefault } from "../settings/source-default.ts";
+import { JsonFields, jsonFields, type TopicRecord } from "./json-records.ts";
 
 export type ConfigRecord =
   /** The configuration of a connector. Null: the connector was deleted. Without an owner, it runs as the worker. */
-  | { readonly kind: "connector"; readonly connector: string; readonly config: Config | null; readonly owner?: Owner }
+  | {
+      readonly kind: "connector";
+      readonly connector: string;
+      readonly config: Config | null;
+      readonly owner?: Owner;
+      readonly sourceDefault?: SourceDefault;
+    }
   /** The configuration of a task. It takes effect only with the connector's next `commit` record. */
   | { readonly kind: "task"; readonly id: TaskId; readonly config: Config }
   | { readonly kind: "commit"; readonly connector: string; readonly taskCount: number }
@@ -45,13 +52,18 @@ const prefixes = {
 const sessionKeyKey = "session-key";
 /** The field beside `properties` that has a connector's owner. No setting can reach it, and other workers ignore it. */
 const ownerField = "blumfeld.owner";
+const sourceDefaultField = "blumfeld.source.default";
 
 export function encodeConfigRecord(record: ConfigRecord): TopicRecord {
   switch (record.kind) {
     case "connector":
       return row(
         prefixes.connector + record.connector,
-        record.config && { properties: record.config, [ownerField]: record.owner },
+        record.config && {
+          properties: record.config,
+          [ownerField]: record.owner,
+          [sourceDefaultField]: record.sourceDefault,
+        },
       );
     case "task":
       return row(`${prefixes.task}${record.id.connector}-${record.id.task}`, { properties: record.config });
@@ -76,6 +88,11 @@ export function encodeConfigRecord(record: ConfigRecord): TopicRecord {
   }
 }
 
+function sourceDefaultIn(record: JsonFields): SourceDefault {
+  const fields = new JsonFields(record.object(sourceDefaultField));
+  return { obstacle: fields.textOrNull("obstacle"), offsetsTopic: fields.textOrNull("offsetsTopic") ?? undefined };
+}
+
 /** Decodes a record of the config topic. Returns null if this version does not know the kind of record. Throws if a record of a known kind is damaged. */
 export function decodeConfigRecord(key: string, value: string | null): ConfigRecord | null {
   const fields = value === null ? null : jsonFields(value);
@@ -83,7 +100,9 @@ export function decodeConfigRecord(key: string, value: string | null): ConfigRec
   if (key.startsWith(prefixes.connector)) {
     const owner = fields?.has(ownerField) === true ? ownerIn(fields.object(ownerField)) : null;
     const config = fields && configIn(fields);
-    return { kind: "connector", connector: rest(prefixes.connector), config, ...(owner && { owner }) };
+    const sourceDefault = fields?.has(sourceDefaultField) === true ? sourceDefaultIn(fields) : null;
+    const connector = rest(prefixes.connector);
+    return { kind: "connector", connector, config, ...(owner && { owner }), ...(sourceDefault && { sourceDefault }) };
   }
   if (key.startsWith(prefixes.target))
     return { kind: "target", connector: rest(prefixes.target), target: fields && targetIn(fields) };

@@ -3,7 +3,7 @@ import { parseSettings } from "@blumfeld/core/model/settings";
 import type { Config, SourceConnector } from "../api/connector.ts";
 import type { Connector } from "../plugins/plugin-table.ts";
 import { refusedOverrides } from "../runtime/clients/client-settings.ts";
-import { asksExactlyOnce } from "../settings/connector-settings.ts";
+import { hasTransactions } from "../settings/source-default.ts";
 import type { ConfigCheck } from "./config-check.ts";
 
 export function checkDelivery(check: ConfigCheck, worker: Config, connector: Connector): void {
@@ -18,7 +18,7 @@ export function checkDelivery(check: ConfigCheck, worker: Config, connector: Con
 
 function checkExactlyOnce(check: ConfigCheck, worker: Config, connector: SourceConnector): void {
   const { config } = check;
-  const isOn = worker["exactly.once.source.support"]?.toLowerCase() === "enabled" || asksExactlyOnce(config);
+  const isOn = hasTransactions(config, worker);
   const isRequired = config["exactly.once.support"]?.toLowerCase() === "required";
   const isOwnBoundary = config["transaction.boundary"]?.toLowerCase() === "connector";
   if (!isRequired && !isOwnBoundary) return;

@@ -10,7 +10,7 @@ import type { Connector, PluginTable } from "../plugins/plugin-table.ts";
 import { sinkGroupId, transactionalIdOf } from "../runtime/clients/client-settings.ts";
 import { declaredPlaces } from "../settings/allowed-places.ts";
 import { partsOf } from "../settings/connector-parts.ts";
-import { asksExactlyOnce } from "../settings/connector-settings.ts";
+import { hasTransactions } from "../settings/source-default.ts";
 
 /** `given`: the configuration with its placeholders replaced. `worker`: the worker's properties. */
 export function placesOf(table: PluginTable, worker: Config, given: Config): Place[] {
@@ -103,8 +103,7 @@ function kafkaPlaces(connector: Connector, worker: Config, config: Config): Plac
     if (leadsTo === "topic" && commaList(config.transforms).length === 0) add(setting, "producer", writing);
   add("offsets.storage.topic", "admin", reading);
   add("offsets.storage.topic", "admin", writing);
-  const isExactlyOnce = worker["exactly.once.source.support"]?.toLowerCase() === "enabled" || asksExactlyOnce(config);
-  if (!isExactlyOnce || name === "") return places;
+  if (!hasTransactions(config, worker) || name === "") return places;
   const id = transactionalIdOf(worker["group.id"] ?? "connect-cluster", name, 0);
   add("name", "producer", { type: "transactional-id", operation: "write" }, [id]);
   // Whoever may write to the worker's topic can change the offsets of all connectors.

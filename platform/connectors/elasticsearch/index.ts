@@ -20,6 +20,7 @@ export const elasticsearchSink = defineSink({
   validate: (settings, config) => problemsOf(settings, config),
   takesUnparsedJson: true,
   followsChanges: true,
+  ignoresRepeats: () => true,
   start: () => sameTasks,
   startTask: (context) => startTask(elasticsearchOptions(context.settings, context.config), context),
   copies: async ({ config, connector, settings }) =>
@@ -52,6 +53,7 @@ export const openSearchSink = defineSink({
   validate: (settings, config) => problemsOf(settings, config),
   takesUnparsedJson: true,
   followsChanges: true,
+  ignoresRepeats: () => true,
   start: () => sameTasks,
   startTask: (context) => startTask(openSearchOptions(context.settings, context.config), context),
   copies: async ({ config, connector, settings }) =>

@@ -12,6 +12,7 @@ export const icebergSink = defineSink({
   version,
   settings: sinkSettings,
   validate: sinkProblems,
+  ignoresRepeats: () => true,
   consumerDefaults: (settings) => ({
     isolationLevel: "read_committed",
     ...(isKeyed(settings) && { assignors: keepingTablesTogether(Boolean(settings.get("iceberg.tables.route-field"))) }),

@@ -57,6 +57,7 @@ export const redisSink = defineSink({
     const { host, port } = serverOf(config["redis.hosts"] ?? "localhost");
     return [hostPlace("redis.hosts", host, port)];
   },
+  ignoresRepeats: () => true,
   start: () => sameTasks,
   startTask,
 });

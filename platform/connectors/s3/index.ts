@@ -17,6 +17,11 @@ export const s3Sink = defineSink({
   validate: (settings, config) => sinkProblems(settings, config),
   places: bucketPlaces,
   takesUnparsedJson: true,
+  // An object that is written again has the same name and records, unless the clock decides about one of them.
+  ignoresRepeats: (config) =>
+    !(Number(config["rotate.schedule.interval.ms"]) > 0) &&
+    (!/(TimeBased|Daily|Hourly)Partitioner/.test(config["partitioner.class"] ?? "") ||
+      (config["timestamp.extractor"] ?? "Wallclock") !== "Wallclock"),
   start: () => sameTasks,
   async startTask(context) {
     const [{ S3Objects }, { S3SinkTask }] = await Promise.all([

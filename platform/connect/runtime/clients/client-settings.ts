@@ -59,7 +59,8 @@ export function sourceProducerOptions(client: TaskClient, transactionalId: strin
   const options = optionsOf("producer", client, defaults, producerOptionsFromProperties);
   // The transactional id decides which producer fences which. An id from the user's settings would break exactly-once delivery, so it is replaced by
   // `transactionalId`, which the worker has chosen.
-  return { ...options, ...(transactionalId === null ? {} : { transactionalId }), ...client.extras };
+  // A source's system forgets what Kafka has acknowledged, so that has to survive a power cut.
+  return { ...options, durable: true, ...(transactionalId === null ? {} : { transactionalId }), ...client.extras };
 }
 
 /** The default of the brokers' socket.request.max.bytes. */
@@ -70,7 +71,7 @@ export function deadLetterProducerOptions(client: TaskClient): ProducerOptions {
   // The queue's limit decides about the size, and a record may have fitted into its source only when compressed.
   const sizes = { "max.request.size": letterBytesMax, "buffer.memory": letterBytesMax, "compression.type": "gzip" };
   const defaults = { acks: "all", "enable.idempotence": "true", ...sizes };
-  return { ...optionsOf("producer", client, defaults, producerOptionsFromProperties), ...client.extras };
+  return { ...optionsOf("producer", client, defaults, producerOptionsFromProperties), durable: true, ...client.extras };
 }
 
 export function sinkConsumerOptions(client: TaskClient, groupId: string): ConsumerOptions {
@@ -84,10 +85,15 @@ export function adminOptions(client: TaskClient): ClientOptions {
 }
 
 /** An admin client with the cluster and the login of a sink's consumer. */
-export function consumerAdminOptions(client: TaskClient): ClientOptions {
+export const consumerAdminOptions = (client: TaskClient): ClientOptions => adminOptionsLike("consumer", client);
+
+/** An admin client with the cluster and the login of a source's producer. */
+export const producerAdminOptions = (client: TaskClient): ClientOptions => adminOptionsLike("producer", client);
+
+function adminOptionsLike(kind: Kind, client: TaskClient): ClientOptions {
   const convert = (settings: ReadonlyMap<string, string>) =>
     adminOptionsFromProperties(settingsFor("admin", settings).settings);
-  return { ...optionsOf("consumer", client, {}, convert), ...client.extras };
+  return { ...optionsOf(kind, client, {}, convert), ...client.extras };
 }
 
 /** The transactional id of an exactly-once task. A new task fences the one before it by this id. */

@@ -63,7 +63,8 @@ export async function runSinkTask(start: SinkTaskStart, control: TaskControl): P
       () => control.clock.monotonicMs(),
       () => control.clock.wallMs(),
     );
-    const options = { ...connector.consumerDefaults?.(own), ...sinkConsumerOptions(client, groupId) };
+    const defaults = { isolationLevel: "read_committed", ...connector.consumerDefaults?.(own) } as const;
+    const options = { ...defaults, ...sinkConsumerOptions(client, groupId) };
     const consumer = new Consumer({ ...options, onGap: watch.onGap, onCopy: watch.onCopy });
     closers.add(() => consumer.close());
     const retrier = new TaskRetrier(control, settings.get("blumfeld.task.retry.timeout.ms"));

@@ -2,6 +2,7 @@
 // records since the last flush come again.
 import { KafkaError, type Producer, type ProducerRecord, type RecordMetadata, SendListError } from "@blumfeld/client";
 import { isCollateral, OneAtATimeUntilFailure, Resender, type TimerHandle, within } from "@blumfeld/core/base";
+import type { CrashWatch } from "@blumfeld/service/notices";
 import type { SourceOffset } from "../../api/connector.ts";
 import type { WrittenPlace } from "../../api/record.ts";
 import type { TaskControl } from "../base/task-control.ts";
@@ -32,6 +33,8 @@ export interface AtLeastOnceOptions {
   /** `errors.tolerance=all`: a record that Kafka refuses is skipped, as in Kafka Connect, unless a right is missing. */
   readonly isTolerant: boolean;
   readonly errorCounts: ErrorCounts;
+  /** Missing if the user has asked for at-least-once. */
+  readonly crashWatch?: CrashWatch | undefined;
 }
 
 /** Records that were sent to Kafka together and are not acknowledged yet. */
@@ -74,6 +77,7 @@ export class AtLeastOnce implements SourceDelivery {
   }
 
   async open(): Promise<void> {
+    await this.#options.crashWatch?.onStart("To accept that without a notice, set blumfeld.exactly.once=false.");
     this.#armFlush();
   }
 
@@ -84,6 +88,7 @@ export class AtLeastOnce implements SourceDelivery {
       bytes: bytesOf(batch.converted),
       reported: listener.wantsRecords ? batch : null,
     };
+    if (batch.converted.length > 0) this.#options.crashWatch?.onResults();
     this.#activeBytes += sending.bytes;
     this.#unwritten.set(sending.sent, this.#batchCount++);
     if (batch.converted.length === 0) this.#acknowledge(sending, []);
@@ -224,6 +229,7 @@ export class AtLeastOnce implements SourceDelivery {
     const { control, flushTimeoutMs, listener, offsets } = this.#options;
     const toStore = this.#isClosed ? null : this.#sent.beginFlush();
     if (toStore === null) return;
+    const { writtenBatchCount } = this;
     const beganMs = control.clock.monotonicMs();
     const late = new AbortController();
     const timer = control.timers.after(flushTimeoutMs, () =>
@@ -233,6 +239,7 @@ export class AtLeastOnce implements SourceDelivery {
     try {
       await offsets.write(toStore, late.signal);
       isStored = true;
+      if (writtenBatchCount === this.#batchCount) this.#options.crashWatch?.onStored();
       this.#stored = this.#stored.length === 0 ? toStore : [...this.#stored, ...toStore];
     } catch (error) {
       const fields = { ...control.id, error: String(error) };

@@ -1,9 +1,11 @@
 // Creates what one run of a source task needs, such as its Kafka clients, runs the task, and closes everything again.
 import { Admin, Producer } from "@blumfeld/client";
+import { CrashWatch } from "@blumfeld/service/notices";
 import type { SourceConnector, SourceTaskContext } from "../../api/connector.ts";
 import type { SettingsOf } from "../../api/settings.ts";
 import { workerConvertersOf } from "../../pipeline/index.ts";
 import { sourceConnectorSettings } from "../../settings/connector-settings.ts";
+import { namesGuarantee } from "../../settings/source-default.ts";
 import { Closers } from "../base/closers.ts";
 import type { TaskControl } from "../base/task-control.ts";
 import type { TaskCounts } from "../base/task-counts.ts";
@@ -69,12 +71,15 @@ export async function runSourceTask(start: SourceTaskStart, control: TaskControl
       onCommitted: () => {},
       onOffsetCommit: counts.onOffsetCommit.bind(counts),
     };
-    const delivery = deliveryOf(start, control, { producer, offsets, marks, settings, boundary, listener });
+    const boards = await taskNotices(parts.notices, control);
+    const crashWatch = namesGuarantee(config, parts.worker)
+      ? undefined
+      : new CrashWatch(boards.notices, boards.inputMarks, `task-${id.task}`);
+    const delivery = deliveryOf(start, control, { producer, offsets, marks, settings, boundary, listener, crashWatch });
     closers.add(() => delivery.close());
     await delivery.open();
     counts.activeOf = () => delivery.activeCount;
     const topics = topicsOf(start, control, producer, closers);
-    const boards = await taskNotices(parts.notices, control);
     counts.dropNotice = dropNoticeOn(boards.notices);
     const context: SourceTaskContext = {
       connector: id.connector,
@@ -134,12 +139,13 @@ interface DeliveryParts {
   readonly settings: SourceSettings;
   readonly boundary: TransactionBoundary;
   readonly listener: DeliveryListener;
+  readonly crashWatch: CrashWatch | undefined;
 }
 
 function deliveryOf(
   { checkIsNewest, counts, parts }: SourceTaskStart,
   control: TaskControl,
-  { boundary, listener, marks, offsets, producer, settings }: DeliveryParts,
+  { boundary, crashWatch, listener, marks, offsets, producer, settings }: DeliveryParts,
 ): SourceDelivery {
   if (hasTransactions(parts, settings))
     return new ExactlyOnce({ control, producer, offsets, listener, boundary, checkIsNewest });
@@ -152,6 +158,7 @@ function deliveryOf(
     flushTimeoutMs: parts.settings.get("offset.flush.timeout.ms"),
     isTolerant: settings.get("errors.tolerance") === "all",
     errorCounts: counts.errors,
+    crashWatch,
   });
 }
 

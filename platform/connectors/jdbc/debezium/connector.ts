@@ -15,6 +15,7 @@ export const debeziumJdbcSink = defineSink({
   validate: debeziumProblems,
   places: (config) => databasePlaces(config, "write"),
   followsChanges: true,
+  ignoresRepeats: (config) => config["insert.mode"]?.trim().toLowerCase() === "upsert",
   start: () => sameTasks,
   copies: async (context) => (await import("./copies.ts")).debeziumCopies(context),
   startTask: async (context) => (await import("./plan.ts")).startDebeziumTask(context),
