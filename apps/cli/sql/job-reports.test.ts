@@ -66,7 +66,7 @@ INSERT INTO counts SELECT n, COUNT(*) FROM times GROUP BY n`;
     };
     await expect.poll(async () => JSON.parse(await list("--json")), { timeout: 200_000 }).toMatchObject([figures]);
     expect(await list()).toMatch(
-      /\n[0-9a-f]{32} +RUNNING +\d\.\d +0 +1970-01-01T00:00:02\.000Z +2 +[\d.]+ \w+ +(starting|\d+ s ago) +counting\n$/,
+      /\n[0-9a-f]{32} +RUNNING +\d\.\d +0 +1970-01-01T00:00:02\.000Z +2 +[\d.]+ \w+ +(starting|\d+ s ago) +at least once +counting\n$/,
     );
   } finally {
     await gateway.close();

@@ -10,7 +10,7 @@ import { plainText } from "@blumfeld/terminal/plain-text";
 import { type Column, textTable } from "@blumfeld/terminal/text-table";
 import { Command } from "commander";
 import { exitIfNoticed, named, noticesText } from "../base/notice-text.ts";
-import { freshnessColumn, heldBackLines } from "../freshness/freshness-text.ts";
+import { freshnessColumn, guaranteeColumn, heldBackLines } from "../freshness/freshness-text.ts";
 import { surveyPipelines } from "../freshness/survey-pipelines.ts";
 import { gatewayDefault, gatewayOf, gatewayVariable } from "./gateway-address.ts";
 import { counted } from "./result-text.ts";
@@ -60,6 +60,7 @@ const columns: readonly Column<ReturnType<typeof rowOf>>[] = [
   { title: "STATE RECORDS", align: "right", cell: (job) => shown(job.stateRecords) },
   { title: "STATE SIZE", align: "right", cell: (job) => shown(job.stateBytes, bytesText) },
   freshnessColumn,
+  guaranteeColumn,
   { title: "NAME", cell: ({ name }) => name },
 ];
 

@@ -12,6 +12,7 @@ import type { SqlType } from "../types/type.ts";
 import type { Value } from "../values/value.ts";
 import type { ClusterLogin } from "./kafka/cluster-login.ts";
 import type { RecordSkips } from "./kafka/failed-record.ts";
+import type { KafkaTableOptions } from "./kafka/kafka-options.ts";
 import type { ReadProof } from "./read-proof.ts";
 import type { ScanFilter } from "./scan-filter.ts";
 import type { Alignment } from "./watermark-options.ts";
@@ -95,6 +96,8 @@ export interface Connector {
    */
   source?(table: ConnectedTable, columns: readonly number[], host: ConnectorHost): Source;
   sink?(table: ConnectedTable, host: SinkHost): Sink;
+  /** For a table that can be written in a Kafka transaction: its options, by which its job decides whether it is. */
+  kafkaOptions?(table: ConnectedTable): KafkaTableOptions;
   /**
    * Opens the table for a lookup join, which asks for the rows with certain values in the columns `key`. The rows that it finds consist of the columns
    * `columns`. Both are indexes of `table.columns`.
@@ -140,6 +143,8 @@ export interface ConnectorHost {
   readonly offsetMark?: OffsetMark | undefined;
   /** Set for a job that an earlier release has stored. It reads aborted records, and only records advance its time. */
   readonly hasOldDefaults?: boolean | undefined;
+  /** Set for a job of release 0.5. Idle time also closes its windows, unless the table says otherwise. */
+  readonly advancesIdleWindows?: boolean | undefined;
   readonly skips?: RecordSkips | undefined;
   /** Raises the notice for a table that has stopped. Rejects if the job has to fail instead. */
   readonly onStop?: ((stop: TableStop) => Promise<void>) | undefined;
@@ -175,6 +180,12 @@ export interface SinkHost extends ConnectorHost {
    * taken now. Missing: the job takes no checkpoint before its end.
    */
   readonly checkpointEarly?: (() => Promise<void> | null) | undefined;
+  /** Call this when rows have been written that readers see only after the next checkpoint. */
+  readonly onUncommitted?: (() => void) | undefined;
+  /** Call this for a row that a crash would add a second time, although the table has not asked for at-least-once. */
+  readonly onRepeatable?: (() => void) | undefined;
+  /** Whether a Kafka table that names no guarantee is written in the job's transaction. Default: false. */
+  readonly hasDefaultTransaction?: boolean | undefined;
   /** Returns the object that the job's sinks share under this name, such as the writer of a Kafka transaction. The first call creates it. */
   shared<Shared>(name: string, create: () => Shared): Shared;
 }
@@ -248,7 +259,7 @@ export interface Source {
   /** The table's own value of `table.exec.source.idle-timeout`. Null or missing: that setting counts. */
   readonly idleTimeoutMs?: number | null;
   /** Whether the table's watermark advances while all its splits are idle. Default: false. */
-  readonly advancesWhenIdle?: boolean;
+  readonly advancesWhenIdle?: boolean | "unless-windowed";
   /** Asks the source, before it runs, to call `onCaughtUp` several times in each `idleMs`. Returns whether it will. */
   reportCatchUps?(idleMs: number): boolean;
   /** Whether the split has records that were not delivered yet. Such a split does not become idle. Default: false. */

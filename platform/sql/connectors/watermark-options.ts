@@ -6,8 +6,8 @@ export const idleAdvanceOption = "scan.watermark.idle-advance";
 export interface WatermarkOptions {
   /** Null: `table.exec.source.idle-timeout` counts. */
   readonly idleTimeoutMs: number | null;
-  /** Whether time passes while all splits are idle. Default: false. */
-  readonly advancesWhenIdle?: boolean;
+  /** Whether time passes while all splits are idle. Null: the table does not say. */
+  readonly advancesWhenIdle: boolean | null;
   /** Null: all splits are read as fast as they can be. */
   readonly alignment: Alignment | null;
 }
@@ -28,9 +28,10 @@ export function watermarkOptions(options: TableOptions): WatermarkOptions {
   const intervalMs = Math.max(1, options.duration("scan.watermark.alignment.update-interval", 1000));
   if ((group === null) !== driftMsMax < 0)
     options.problem("'scan.watermark.alignment.group' and 'scan.watermark.alignment.max-drift' need each other");
+  const advancesWhenIdle = options.boolean(idleAdvanceOption, true);
   return {
     idleTimeoutMs: idleTimeoutMs < 0 ? null : idleTimeoutMs,
-    advancesWhenIdle: options.boolean(idleAdvanceOption, true),
+    advancesWhenIdle: options.text(idleAdvanceOption) === null ? null : advancesWhenIdle,
     alignment: group === null ? null : { group, driftMsMax, intervalMs },
   };
 }

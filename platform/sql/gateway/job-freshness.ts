@@ -23,6 +23,7 @@ export function jobSteps(jobs: readonly RunningJob[], statuses: readonly JobStat
       obstacle: obstacleOf(job, status),
       // A job's notices name the tables that it reads, so they concern all its results.
       losses: lossesOf(status.notices, []),
+      guarantee: job.guarantee,
     };
   });
 }

@@ -54,7 +54,7 @@ function fromSavepoint(
     const claimed = shapes === null ? null : partsIn(found, shapes);
     const left = claimed === null ? [] : unclaimedOf(claimed, savepoint);
     if (left.length > 0) refuseUnless(settings.ignoresUnclaimedState, "The savepoint", left);
-    if (!found.hasOldDefaults) new Checkpoints(store).useNewDefaults();
+    new Checkpoints(store).useNewDefaults(found);
     // If the process ends before the savepoint is copied, the next process finds the script here, and begins from the savepoint again.
     new Checkpoints(store).describe(script, timeZone);
     return async (turn) => {

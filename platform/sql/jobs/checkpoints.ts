@@ -31,8 +31,18 @@ const kinds = {
   skips: 11,
   limitsWatermarks: 12,
   receipt: 13,
-  newSourceDefaults: 14,
+  defaults: 14,
+  transactionCheck: 15,
 } as const;
+
+/** The releases that have changed the defaults of jobs. A job stores how many of them it follows. */
+const defaultReleases = ["0.5", "0.6"] as const;
+
+/** What the cluster has said about a job's default transaction. A savepoint may carry it to a job with another id. */
+interface TransactionCheck {
+  readonly jobId: string;
+  readonly obstacle: string | null;
+}
 
 /** After this many bytes, the writes of a checkpoint bypass the store's log, so that the disk gets them only once. */
 const loggedBytesMax = 4 * mebibyte;
@@ -176,11 +186,26 @@ export class Checkpoints {
 
   /** True for a job of release 0.4 or earlier. `ConnectorHost.hasOldDefaults` says what it keeps. */
   get hasOldDefaults(): boolean {
-    return this.#store.get(keyOf(kinds.newSourceDefaults)) === null;
+    return !this.hasDefaultsOf("0.5");
   }
 
-  useNewDefaults(): void {
-    this.#store.write([{ key: keyOf(kinds.newSourceDefaults), value: Buffer.of(1) }]);
+  /** Whether the job was first started by this release or a later one. */
+  hasDefaultsOf(release: (typeof defaultReleases)[number]): boolean {
+    return (this.#store.get(keyOf(kinds.defaults))?.[0] ?? 0) > defaultReleases.indexOf(release);
+  }
+
+  /** Gives the job today's defaults, or those of the savepoint from which it begins. */
+  useNewDefaults(savepoint?: Checkpoints): void {
+    const count = defaultReleases.filter((release) => savepoint?.hasDefaultsOf(release) ?? true).length;
+    if (count > 0) this.#store.write([{ key: keyOf(kinds.defaults), value: Buffer.of(count) }]);
+  }
+
+  get transactionCheck(): TransactionCheck | null {
+    return JSON.parse(this.#store.get(keyOf(kinds.transactionCheck))?.toString() ?? "null");
+  }
+
+  set transactionCheck(check: TransactionCheck) {
+    this.#store.write([{ key: keyOf(kinds.transactionCheck), value: Buffer.from(JSON.stringify(check)) }]);
   }
 
   /** What the sinks' transaction has said about the rows of the held checkpoint. */

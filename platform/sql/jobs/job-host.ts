@@ -7,6 +7,7 @@ import type { Connectors } from "../connectors/index.ts";
 import type { ClusterLogin } from "../connectors/kafka/cluster-login.ts";
 import type { Subtask } from "../operators/index.ts";
 import { EventTimeWatch } from "./event-time-watch.ts";
+import { JobGuarantee } from "./job-guarantee.ts";
 import { JobSecrets } from "./job-secrets.ts";
 import { type ReasonCount, ReasonCounts } from "./reason-counts.ts";
 import type { PlanHost, PlannedSubtask } from "./runnable-plan.ts";
@@ -37,6 +38,7 @@ export interface JobHostOptions {
   readonly onNotice?: (notice: NoticeInit) => void;
   readonly offsetMark?: ConnectorHost["offsetMark"];
   readonly hasOldDefaults?: boolean | undefined;
+  readonly advancesIdleWindows?: boolean | undefined;
   readonly skips?: ConnectorHost["skips"];
   readonly storedSecrets?: ReadonlyMap<string, string> | undefined;
 }
@@ -67,6 +69,7 @@ export class JobHost {
   readonly #changed = new ReasonCounts();
   readonly secrets = new JobSecrets();
   readonly connector: ConnectorHost;
+  readonly delivery: JobGuarantee;
 
   constructor(options: JobHostOptions) {
     this.#options = options;
@@ -84,6 +87,7 @@ export class JobHost {
       onNotice: options.onNotice,
       onStop: options.onStop,
       hasOldDefaults: options.hasOldDefaults,
+      advancesIdleWindows: options.advancesIdleWindows,
       skips: options.skips,
       offsetMark: options.offsetMark,
       logger,
@@ -99,6 +103,7 @@ export class JobHost {
       dropped: (reason, sample) => this.#dropped.add(reason, sample),
       changed: (reason, sample) => this.#changed.add(reason, sample),
     };
+    this.delivery = new JobGuarantee(options.id, this.connector, this.secrets, options.connectors);
   }
 
   get dropped(): readonly ReasonCount[] {
@@ -128,6 +133,7 @@ export class JobHost {
       ...this.connector,
       jobName: shortName(writerName),
       jobId: id,
+      hasDefaultTransaction: this.delivery.hasDefaultTransaction,
       number,
       shared<Shared>(key: string, create: () => Shared): Shared {
         if (!shared.has(key)) shared.set(key, create());

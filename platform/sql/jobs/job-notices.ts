@@ -2,7 +2,9 @@
 
 import type { PositionGap } from "@blumfeld/client";
 import { type Clock, type Logger, sum } from "@blumfeld/core/base";
+import type { Guarantee } from "@blumfeld/core/freshness";
 import {
+  CrashWatch,
   DropNotice,
   divergedSubject,
   type NoticeBoard,
@@ -60,6 +62,14 @@ export class JobNotices {
   }
 
   readonly onGap = (gap: PositionGap): Promise<void> => this.#raiseGap(this.#boardOf(""), gap);
+
+  /** Returns the watch for a job that is at least once without its user's asking, when it has judged the last run. */
+  async watchCrashes(guarantee: Guarantee | undefined): Promise<CrashWatch | undefined> {
+    if (guarantee?.level !== "at-least-once" || guarantee.reason === undefined) return undefined;
+    const watch = new CrashWatch(this.#boardOf(""), this.#store.marksOf(owner), "job");
+    await watch.onStart(guarantee.reason);
+    return watch;
+  }
 
   raise(notice: NoticeInit): Promise<void> {
     return this.#boardOf("").raise(notice);

@@ -2,7 +2,7 @@
 // last checkpoint, and the results are the same as without the failure.
 
 import { type Logger, OneAtATime, type TimerHandle, unlessAborted } from "@blumfeld/core/base";
-import type { DropNotice } from "@blumfeld/service/notices";
+import type { CrashWatch, DropNotice } from "@blumfeld/service/notices";
 import type { StateStore } from "@blumfeld/state";
 import type { Sink, SinkHost } from "../connectors/connector.ts";
 import type { LoginData } from "../connectors/kafka/cluster-login.ts";
@@ -18,11 +18,13 @@ import {
 import { repeat } from "../repeat.ts";
 import { Checkpoints } from "./checkpoints.ts";
 import { HeldWatermark } from "./held-watermark.ts";
+import { makesFiles } from "./job-guarantee.ts";
 import type { MirroredJob } from "./job-mirror.ts";
 import type { JobProofs } from "./job-proofs.ts";
 import { JobSinks } from "./job-sinks.ts";
 import { LeasedSink } from "./leased-sink.ts";
 import { OtherSubtasks, type OtherSubtasksOptions } from "./other-subtasks.ts";
+import { ResultCheckpoints } from "./result-checkpoints.ts";
 import { dividedOperators, type PlannedSink, type PlanStep } from "./runnable-plan.ts";
 import type { SourceProgress } from "./source-feed.ts";
 import { figuresOf, type SubtaskFigures, sumOfFigures } from "./subtask-figures.ts";
@@ -32,10 +34,16 @@ export interface JobRunOptions extends SubtaskOptions {
   readonly name: string;
   readonly store: StateStore;
   readonly forms: ObjectForms;
-  readonly openSink: (sink: PlannedSink, number: number, host: Pick<SinkHost, "checkpointEarly">) => Sink;
+  readonly openSink: (
+    sink: PlannedSink,
+    number: number,
+    host: Pick<SinkHost, "checkpointEarly" | "onRepeatable" | "onUncommitted">,
+  ) => Sink;
   readonly logger: Logger;
   /** The setting `execution.checkpointing.interval`. 0: the only checkpoint is the one at the end of the job. */
   readonly checkpointIntervalMs: number;
+  /** Whether results in a transaction may cause earlier checkpoints. Default: false. */
+  readonly hasDefaultInterval?: boolean;
   /** Whether the store ends with the process. When the job has finished, nothing can then need its state. Default: false. */
   readonly isStoreTemporary?: boolean;
   /** How the job's other subtasks are started. `plan` is then that of the first subtask. Missing: the job has only one. */
@@ -43,6 +51,7 @@ export interface JobRunOptions extends SubtaskOptions {
   readonly mirrored?: Pick<MirroredJob, "isLoaded" | "lease"> | undefined;
   readonly proofs?: JobProofs | undefined;
   readonly dropNotice?: DropNotice;
+  readonly crashWatch?: CrashWatch | undefined;
   /** Stores a notice of the values that were changed since the last call. */
   readonly noticeChanges?: (() => Promise<void>) | undefined;
 }
@@ -76,6 +85,7 @@ export class JobRun {
   #isOpen = false;
   #running: Promise<RunEnd> | null = null;
   readonly #checkpointing = new OneAtATime();
+  readonly #resultCheckpoints: ResultCheckpoints;
   #hasFailed = false;
   #hasReadAll = false;
   #progress: JobProgress = { checkpoint: 0, checkpointedMs: 0, checkpointTookMs: 0 };
@@ -97,6 +107,8 @@ export class JobRun {
       checkpointEarly: () => this.#checkpointInTurn(),
       onEnoughRows: () => this.#others?.endSources(),
     });
+    const { clock, timers } = options;
+    this.#resultCheckpoints = new ResultCheckpoints({ clock, timers, take: () => this.#checkpointInTurn() });
     this.#opened = new Promise((resolve) => {
       this.#onOpened = resolve;
     });
@@ -177,7 +189,7 @@ export class JobRun {
   async #run(): Promise<RunEnd> {
     const { checkpointIntervalMs, proofs, timers } = this.#options;
     const { signal } = this.#abort;
-    const repeated: TimerHandle[] = [];
+    const repeated: TimerHandle[] = [this.#resultCheckpoints];
     this.#own.memory.watch();
     try {
       const savedOf = await this.#open();
@@ -227,7 +239,11 @@ export class JobRun {
         receive: (from, message) => this.#own.receive(from, message),
       });
     const checkpointEarly = () => (this.#own.undividedTable === undefined ? this.#checkpointInTurn() : null);
-    const host = this.#hasCheckpoints ? { checkpointEarly } : {};
+    const hasFiles = plan.sinks.some(({ table }) => table !== null && makesFiles(table));
+    const commitsSoon = this.#options.hasDefaultInterval === true && !hasFiles;
+    const onUncommitted = commitsSoon ? () => this.#resultCheckpoints.onResults() : undefined;
+    const onRepeatable = () => this.#options.crashWatch?.onResults();
+    const host = { onRepeatable, ...(this.#hasCheckpoints && { checkpointEarly, onUncommitted }) };
     const leased = (sink: Sink): Sink => (mirrored === undefined ? sink : new LeasedSink(sink, mirrored.lease));
     await this.#sinks.open((sink, number) => leased(openSink(sink, number, host)), signal);
     for (const [split, position] of this.#checkpoints.positions()) this.#positions.set(split, position);
@@ -350,6 +366,7 @@ export class JobRun {
       if (leavesOutState) await this.#checkpoints.amend(number, this.#ownChanges());
       throw error;
     }
+    this.#options.crashWatch?.onStored();
     this.#options.proofs?.onCheckpoint(this.#figures, this.#sinks.hiddenFiles);
     if (own.memory.isOnDisk) {
       own.memory.dropUnused();
@@ -360,6 +377,7 @@ export class JobRun {
       checkpointedMs: clock.wallMs(),
       checkpointTookMs: clock.monotonicMs() - startedMs,
     };
+    this.#resultCheckpoints.onCheckpoint(this.#progress.checkpointTookMs);
   }
 
   /** The changes of all subtasks. Fails if the run ends before the last one. */

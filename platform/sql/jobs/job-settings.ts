@@ -25,6 +25,8 @@ export interface JobSettings {
   readonly parallelism?: number;
   /** The time between two checkpoints, in milliseconds. 0: the only checkpoint is taken at the end of the job. */
   readonly checkpointIntervalMs: number;
+  /** Whether the user has set none, so that results in a transaction may cause earlier checkpoints. */
+  readonly hasDefaultInterval?: boolean;
   /**
    * After this time without rows, a part of a source, such as a partition, no longer holds back the watermark. 0: even a part without rows always holds it
    * back.
@@ -85,6 +87,7 @@ export function readJobSettings(settings: ReadonlyMap<string, string>): JobSetti
     isBatch: settings.get("execution.runtime-mode")?.toUpperCase() === "BATCH",
     parallelism: read.integer(parallelisms, 1, 1),
     checkpointIntervalMs: read.duration("execution.checkpointing.interval", checkpointMsDefault),
+    hasDefaultInterval: !settings.has("execution.checkpointing.interval"),
     idleTimeoutMs: read.duration("table.exec.source.idle-timeout", 0),
     aheadMsMax: read.duration(aheadSetting, aheadMsDefault),
     isAheadSet: settings.has(aheadSetting),

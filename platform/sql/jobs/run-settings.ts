@@ -6,8 +6,15 @@ export function aheadMsMaxOf({ aheadMsMax = 0, isAheadSet, isBatch }: JobSetting
   return isBatch !== true && (isAheadSet === true || stored.limitsWatermarks) ? aheadMsMax : 0;
 }
 
+/** Which of the defaults of earlier releases the job keeps. */
+export const oldDefaultsOf = (stored: Checkpoints) => ({
+  hasOldDefaults: stored.hasOldDefaults,
+  advancesIdleWindows: !stored.hasDefaultsOf("0.6"),
+});
+
 export const runSettingsOf = (settings: JobSettings) => ({
   checkpointIntervalMs: settings.checkpointIntervalMs,
+  hasDefaultInterval: settings.hasDefaultInterval === true,
   isBatch: settings.isBatch === true,
   idleTimeoutMs: settings.idleTimeoutMs,
   stateRecordsMax: settings.stateRecordsMax,

@@ -159,6 +159,8 @@ export interface PlannedSource {
   openSplit(mark?: SplitMark): RowInput;
   /** Whether results of the query wait for the source's watermark. Default: false. */
   readonly isAwaited?: boolean;
+  /** Whether that watermark closes windows. Default: false. */
+  readonly isWindowed?: boolean;
   /** Says that no more splits, such as the partitions of a topic, will be opened. The source ends when its last open split does. */
   end(): void;
   /** Marks the source as idle if this subtask has no split of it, so that the watermark does not wait for this subtask. */

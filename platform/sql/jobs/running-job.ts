@@ -7,7 +7,7 @@ import { StateWriteError } from "@blumfeld/state";
 import { secretValuesFor } from "../catalog/secret-options.ts";
 import type { LookUp, Sink, TableStop } from "../connectors/connector.ts";
 import { ClusterLogin, type LoginData } from "../connectors/kafka/cluster-login.ts";
-import { positionText, type RecordPosition } from "../connectors/kafka/failed-record.ts";
+import { positionText } from "../connectors/kafka/failed-record.ts";
 import { SqlError } from "../errors.ts";
 import { Checkpoints } from "./checkpoints.ts";
 import { FinalErrors } from "./final-errors.ts";
@@ -18,19 +18,16 @@ import { withAliasesOf } from "./job-home.ts";
 import { type JobCounts, JobHost } from "./job-host.ts";
 import { JobNotices } from "./job-notices.ts";
 import { JobProofs } from "./job-proofs.ts";
-import { JobRun } from "./job-run.ts";
+import { JobRun, type JobRunOptions } from "./job-run.ts";
 import type { JobState, JobStatus } from "./job-status.ts";
 import { keptError } from "./kept-error.ts";
 import type { JobBeginning, JobsOptions, NewJob } from "./new-job.ts";
 import { offsetMarkOf } from "./offset-mark.ts";
 import type { OtherSubtasksOptions } from "./other-subtasks.ts";
-import { aheadMsMaxOf, runSettingsOf } from "./run-settings.ts";
+import { aheadMsMaxOf, oldDefaultsOf, runSettingsOf } from "./run-settings.ts";
 import { inspectingHost } from "./runnable-plan.ts";
-import { SkippedRecords } from "./skipped-records.ts";
+import { SkippedRecords, storedSkips, storeSkip } from "./skipped-records.ts";
 import type { InputNews } from "./subtask-messages.ts";
-
-/** The oldest of so many records that a user has had skipped is long before the last checkpoint. */
-const storedSkipsMax = 100;
 
 export class RunningJob {
   readonly id: string;
@@ -101,7 +98,7 @@ export class RunningJob {
       onGap: (gap) => this.notices.onGap(gap),
       onStop: (stop) => this.#onStop(stop),
       skips: this.#skips,
-      hasOldDefaults: new Checkpoints(beginning.store.state).hasOldDefaults,
+      ...oldDefaultsOf(new Checkpoints(beginning.store.state)),
       offsetMark: job.script ? offsetMarkOf(job.plan.createJob(inspectingHost), job.settings) : undefined,
       aheadMsMax: this.#aheadMsMax,
       onNotice: (notice) => void this.notices.raise(notice).catch((error: unknown) => this.#run?.fail(error)),
@@ -164,6 +161,10 @@ export class RunningJob {
 
   get awaitsWatermarks(): boolean {
     return this.#job.plan.createJob(inspectingHost).sources.some(({ isAwaited }) => isAwaited);
+  }
+
+  get guarantee() {
+    return this.#host.delivery.guarantee;
   }
 
   get name(): string {
@@ -270,16 +271,10 @@ export class RunningJob {
     const record = this.#last === null ? this.#skips.failedAt(this.#error) : null;
     if (record === null || positionText(record) !== position)
       throw new SqlError("run", `The job ${this.id} has ended, or its last failure is not at the record ${position}.`);
-    const checkpoints = new Checkpoints(this.#beginning.store.state);
-    const { offset, partition, topic } = record;
-    checkpoints.skips = JSON.stringify([...this.#storedSkips().slice(-storedSkipsMax), { topic, partition, offset }]);
+    storeSkip(new Checkpoints(this.#beginning.store.state), record);
     // This also writes the stored list to the disk.
     await this.#skips.add(record, this.#error as Error);
     this.#restarter.hurry();
-  }
-
-  #storedSkips(): RecordPosition[] {
-    return JSON.parse(new Checkpoints(this.#beginning.store.state).skips ?? "[]") as RecordPosition[];
   }
 
   /** Takes a checkpoint and copies it into a new folder in `directory`, while the job goes on. Returns the new folder. */
@@ -412,9 +407,11 @@ export class RunningJob {
       const signal = AbortSignal.any([this.#ending.signal, runEnd.signal]);
       const aliases = aliasesOf(this.#options, { ...this.#beginning, plan: this.#job.plan, host: this.#host, signal });
       if (aliases?.leftBehind.length) await aliases.requireHome();
+      await this.#host.delivery.choose(this.#job, this.#beginning.store, this.#ending.signal);
+      const crashWatch = await this.notices.watchCrashes(this.guarantee);
       // If the job was ended meanwhile, nothing would end this run.
       this.#ending.signal.throwIfAborted();
-      const run = this.#startRun(lookUps);
+      const run = this.#startRun(lookUps, crashWatch);
       const noted = aliases?.note();
       const end = await run.run().finally(() => {
         runEnd.abort();
@@ -451,7 +448,7 @@ export class RunningJob {
         await new Promise<void>((resolve) => void timers.nextTurn(resolve));
       });
       if (copy !== null) this.notices.load();
-      this.#skips.records.push(...this.#storedSkips());
+      this.#skips.records.push(...storedSkips(new Checkpoints(store.state)));
       this.#hasBegun = true;
     } else if (this.#error instanceof StateWriteError) await store.reopen();
   }
@@ -508,7 +505,7 @@ export class RunningJob {
     else this.#settle.resolve();
   }
 
-  #startRun(lookUps: LookUp[]): JobRun {
+  #startRun(lookUps: LookUp[], crashWatch: JobRunOptions["crashWatch"]): JobRun {
     const { clock, connectorsWith, forms, timers } = this.#options;
     const connectors = this.#login === undefined ? this.#options.connectors : connectorsWith!(this.#login.registry);
     const { name, plan, settings, subtasks } = this.#job;
@@ -551,6 +548,7 @@ export class RunningJob {
       owner: this.owner,
       proofs: this.proofs,
       dropNotice: this.notices.drops,
+      crashWatch,
       noticeChanges: this.#job.standing && (() => this.notices.onChanges(this.#host.changedValues)),
       provesFreshness: this.proofs !== undefined,
     });
@@ -575,7 +573,7 @@ export class RunningJob {
       storedSecrets: this.#host.secrets.stored,
       skips,
       offsetMark: this.#host.connector.offsetMark,
-      hasOldDefaults: this.#host.connector.hasOldDefaults,
+      ...oldDefaultsOf(new Checkpoints(this.#beginning.store.state)),
       provesFreshness: this.proofs !== undefined,
       aheadMsMax: this.#aheadMsMax,
     };

@@ -6,6 +6,7 @@ import {
   type RecordPosition,
   type RecordSkips,
 } from "../connectors/kafka/failed-record.ts";
+import type { Checkpoints } from "./checkpoints.ts";
 
 export const skipSetting = "blumfeld.skip-failing-records";
 
@@ -13,6 +14,16 @@ export const skipSetting = "blumfeld.skip-failing-records";
 const inRowMax = 10;
 /** The oldest skipped records are before the last checkpoint by then. */
 const rememberedMax = 10_000;
+
+/** The oldest of so many records that a user has had skipped is long before the last checkpoint. */
+const storedMax = 100;
+
+/** The records that a user has had skipped. */
+export const storedSkips = ({ skips }: Checkpoints): RecordPosition[] => JSON.parse(skips ?? "[]");
+
+export function storeSkip(checkpoints: Checkpoints, { offset, partition, topic }: RecordPosition): void {
+  checkpoints.skips = JSON.stringify([...storedSkips(checkpoints).slice(-storedMax), { topic, partition, offset }]);
+}
 
 export class SkippedRecords implements RecordSkips {
   readonly records: RecordPosition[] = [];

@@ -103,6 +103,10 @@ export class SourceFeed implements SourceOutput {
     return this.#options.plan.isAwaited === true;
   }
 
+  get isWindowed(): boolean {
+    return this.#options.plan.isWindowed === true;
+  }
+
   get progress(): SourceProgress {
     const { nowMs, pendingRecords, plan } = this.#options;
     return {

@@ -41,6 +41,7 @@ export interface SubtaskJob extends SubtaskSettings {
   /** How far a watermark may be ahead of the clock. */
   readonly aheadMsMax?: number;
   readonly hasOldDefaults?: boolean | undefined;
+  readonly advancesIdleWindows?: boolean | undefined;
   readonly offsetMark?: OffsetMark | undefined;
   readonly skips?: Pick<RecordSkips, "records">;
 }

@@ -243,7 +243,9 @@ export class SubtaskRun {
       const timeoutMs = source.idleTimeoutMs ?? idleTimeoutMs;
       const look = (): void => feed.idleSince(clock.monotonicMs() - timeoutMs, (split) => source.hasBacklog?.(split));
       if (timeoutMs > 0) every(Math.max(1, timeoutMs / 4), () => this.#betweenCheckpoints(look));
-      if (timeoutMs > 0 && source.advancesWhenIdle === true && feed.isAwaited) source.reportCatchUps?.(timeoutMs);
+      // A window that has closed during a producer's pause would drop the rows that continue it.
+      const advances = source.advancesWhenIdle === "unless-windowed" ? !feed.isWindowed : source.advancesWhenIdle;
+      if (timeoutMs > 0 && advances === true && feed.isAwaited) source.reportCatchUps?.(timeoutMs);
       if (source.alignment) every(source.alignment.intervalMs, () => align({ feed, source }, this.sources.values()));
     }
   }

@@ -90,6 +90,7 @@ export function kafkaConnector(findFormat: FindFormat, isUpsert: boolean): Conne
       const options = kafkaTableOptions(table, isUpsert);
       return new KafkaSource(options, new RecordReader(table, columns, options, formatsOf(options), host), host);
     },
+    kafkaOptions: (table) => kafkaTableOptions(table, isUpsert),
     sink(table, host) {
       const options = kafkaTableOptions(table, isUpsert);
       return new KafkaSink(table, options, formatsOf(options), host);

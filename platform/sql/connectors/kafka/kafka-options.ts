@@ -44,7 +44,8 @@ export interface KafkaTableOptions {
   /** Whether the key's columns are also in the value. */
   readonly valueHasKey: boolean;
   readonly partitioner: "default" | "fixed" | "round-robin";
-  readonly delivery: Delivery;
+  /** Null if the table names none. Its job then decides. */
+  readonly delivery: Delivery | null;
   readonly transactionalIdPrefix: string | null;
   /** For `upsert-kafka`: only the last change of each key within these bounds is written. Null: every change is. */
   readonly buffer: { readonly keysMax: number; readonly waitMs: number } | null;
@@ -119,10 +120,12 @@ function keyFieldsOf(options: TableOptions, table: ConnectedTable, isUpsert: boo
   return fields;
 }
 
-function deliveryOf(options: TableOptions, isUpsert: boolean): Delivery {
+function deliveryOf(options: TableOptions, isUpsert: boolean): Delivery | null {
   const deliveries = ["at-least-once", "exactly-once", "none"] as const;
   const older = isUpsert ? "at-least-once" : options.choice("sink.semantic", deliveries, "at-least-once");
-  return options.choice("sink.delivery-guarantee", deliveries, older);
+  const delivery = options.choice("sink.delivery-guarantee", deliveries, older);
+  const names = isUpsert ? ["sink.delivery-guarantee"] : ["sink.delivery-guarantee", "sink.semantic"];
+  return names.some((name) => options.text(name) !== null) ? delivery : null;
 }
 
 function bufferOf(options: TableOptions): KafkaTableOptions["buffer"] {
@@ -156,8 +159,6 @@ export function kafkaTableOptions(table: ConnectedTable, isUpsert: boolean): Kaf
     : options.choice("sink.partitioner", ["default", "fixed", "round-robin"], "default");
   const delivery = deliveryOf(options, isUpsert);
   const transactionalIdPrefix = options.text("sink.transactional-id-prefix");
-  if (delivery === "exactly-once" && transactionalIdPrefix === null)
-    options.problem("'sink.delivery-guarantee' = 'exactly-once' needs 'sink.transactional-id-prefix'");
   const read: KafkaTableOptions = {
     isUpsert,
     topics,

@@ -11,6 +11,7 @@ import { KafkaWriter } from "./kafka-writer.ts";
 import { LastChanges } from "./last-changes.ts";
 import { columnPlaces, formatTable, metadataCaster, recordMetadata } from "./record-columns.ts";
 import { declareResult } from "./result-topic.ts";
+import { defaultTransactionalId } from "./transaction-obstacle.ts";
 
 export class KafkaSink implements Sink {
   readonly transaction: SinkTransaction | null;
@@ -34,7 +35,8 @@ export class KafkaSink implements Sink {
     formats: { readonly key: Format | null; readonly value: Format },
     host: SinkHost,
   ) {
-    const { delivery, properties } = options;
+    const { properties, transactionalIdPrefix: prefix } = options;
+    const delivery = options.delivery ?? (host.hasDefaultTransaction === true ? "exactly-once" : "at-least-once");
     this.#options = options;
     const topic = options.topics[0] ?? null;
     const places = columnPlaces(table, options, formats.value);
@@ -66,9 +68,13 @@ export class KafkaSink implements Sink {
       );
     this.#key = formats.key === null ? null : writerOf(formats.key, true);
     this.#value = writerOf(formats.value, false);
-    const transactionalId = delivery === "exactly-once" ? `${options.transactionalIdPrefix}-${host.jobName}` : null;
+    // Two jobs may have one name, so only a table that asks for a transaction gets an id by that name.
+    const isNamed = options.delivery === "exactly-once" && prefix !== null;
+    const ownId = isNamed ? `${prefix}-${host.jobName}` : defaultTransactionalId(topic ?? "", host.jobId);
+    const transactionalId = delivery === "exactly-once" ? ownId : null;
+    const onRepeatable = options.delivery === null && !options.isUpsert ? host.onRepeatable : undefined;
     const cluster = properties.get("bootstrap.servers")!;
-    // All exactly-once tables on one cluster share a transaction. Its id has the prefix that the first of these tables sets.
+    // All exactly-once tables on one cluster share a transaction. Its id is that of the first of these tables.
     this.#writer = host.shared(
       `kafka ${cluster} ${transactionalId === null ? host.number : delivery}`,
       () =>
@@ -76,6 +82,7 @@ export class KafkaSink implements Sink {
           properties,
           transactionalId,
           topic: topic ?? "",
+          onRecords: transactionalId === null ? onRepeatable : host.onUncommitted,
           host,
         }),
     );

@@ -183,8 +183,8 @@ export class KafkaSource implements Source {
     return records;
   }
 
-  get advancesWhenIdle(): boolean {
-    return this.#options.watermarks.advancesWhenIdle === true;
+  get advancesWhenIdle(): boolean | "unless-windowed" {
+    return this.#options.watermarks.advancesWhenIdle ?? (this.#host.advancesIdleWindows === true || "unless-windowed");
   }
 
   get idleTimeoutMs(): number | null {

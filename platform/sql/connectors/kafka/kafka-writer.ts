@@ -24,6 +24,8 @@ export interface KafkaWriterOptions {
   readonly transactionalId: string | null;
   /** The checkpoint's number is stored as the committed offset of a consumer group, for partition 0 of this topic. */
   readonly topic: string;
+  /** Called before records are given to the producer. */
+  readonly onRecords?: (() => void) | undefined;
   readonly host: Pick<ConnectorHost, "login" | "notices" | "now" | "timers" | "warn">;
 }
 
@@ -68,7 +70,8 @@ export class KafkaWriter implements SinkTransaction {
     const client = producerOptionsOf(options.properties, options.host.login);
     this.#producer = new Producer(
       options.transactionalId === null
-        ? { ...client, ...(client.acks === 0 ? { idempotent: false } : {}) }
+        ? // A checkpoint must not survive a power cut that takes its results.
+          { ...client, durable: true, ...(client.acks === 0 ? { idempotent: false } : {}) }
         : {
             ...client,
             transactionalId: options.transactionalId,
@@ -197,6 +200,7 @@ export class KafkaWriter implements SinkTransaction {
     this.#waitingBytes += bytes;
     const isTransactional = this.#options.transactionalId !== null;
     const to = isTransactional ? this.#openTransaction() : this.#producer;
+    this.#options.onRecords?.();
     const topics = this.#options.topic === "" ? [] : [this.#options.topic];
     const sent: Promise<unknown> = this.#watch
       .during(

@@ -300,6 +300,7 @@ class JobBuilder {
         table: { ...withUse(table, use), ...(filter !== null && { filter }) },
         columns,
         isAwaited: readers.some(({ watermarks }) => watermarks?.areAwaited === true),
+        isWindowed: readers.some(({ watermarks }) => watermarks?.closeWindows === true),
         openSplit(mark) {
           const inputs = readers.map((reader) => open(reader, mark));
           const input = inputs.length === 1 ? inputs[0]! : new SendToAll(inputs);

@@ -57,7 +57,7 @@ export interface PhysicalNode {
   /** What the step uses of its input's rows, if this much of its own is used. Missing: it uses them whole. */
   readonly inputUse?: (result: FieldUse) => FieldUse;
   /** How the step sends watermarks, if it computes them. `areAwaited`: whether results of the query wait for them. */
-  readonly watermarks?: WatermarkPace & { readonly areAwaited: boolean };
+  readonly watermarks?: WatermarkPace & { readonly areAwaited: boolean; readonly closeWindows: boolean };
   /** Whether the step works on each split of a source, such as a partition of a topic, separately. Such a step reads the split, or computes its watermark. */
   readonly isForSplit: boolean;
   /** How the step's work can be divided among the subtasks of a job. */

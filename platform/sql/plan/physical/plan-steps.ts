@@ -51,6 +51,7 @@ export function planSteps(root: LogicalNode, context: PlanContext): PhysicalNode
     context,
     isStreaming: context.settings.isStreaming,
     needsWatermarks: hasNode(root, needsWatermark),
+    hasEventWindows: hasNode(root, (node) => node.kind.startsWith("window") && needsWatermark(node)),
     plan,
   };
   function planNode(node: LogicalNode): PhysicalNode {

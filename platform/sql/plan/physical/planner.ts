@@ -9,6 +9,8 @@ export interface Planner {
   readonly isStreaming: boolean;
   /** Whether some step of the query waits for watermarks. */
   readonly needsWatermarks: boolean;
+  /** Whether the query has windows of event time. */
+  readonly hasEventWindows: boolean;
   /** Plans one of the steps from which the current step gets its rows. */
   plan(node: LogicalNode): PhysicalNode;
 }

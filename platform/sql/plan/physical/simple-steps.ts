@@ -108,6 +108,7 @@ export function planWatermark(
       // Flink's Kafka sources compute their watermarks themselves, and send them only by the clock.
       isEager: connector !== "kafka" && connector !== "upsert-kafka",
       areAwaited: planner.needsWatermarks,
+      closeWindows: planner.hasEventWindows,
     },
     division: byRow,
     inputUse: (result) =>

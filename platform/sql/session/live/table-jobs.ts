@@ -121,7 +121,7 @@ export class TableJobs {
       { freshnessMs, statement },
       { [checkpointSetting]: `${checkpointIntervalMs} ms` },
     );
-    await job.redefine(changed, { ...settings, checkpointIntervalMs });
+    await job.redefine(changed, { ...settings, checkpointIntervalMs, hasDefaultInterval: false });
     if (!job.isRunning || settings.isBatch) return;
     await job.pause();
     job.resume();

@@ -1,0 +1,88 @@
+// Decides whether a job writes the Kafka tables that name no guarantee in transactions, and says which guarantee results.
+import { atLeastOnce, exactlyOnce, type Guarantee } from "@blumfeld/core/freshness";
+import type { ConnectedTable, ConnectorHost } from "../connectors/connector.ts";
+import type { Connectors } from "../connectors/index.ts";
+import type { KafkaTableOptions } from "../connectors/kafka/kafka-options.ts";
+import { clusterObstacle, optionAgainstTransaction } from "../connectors/kafka/transaction-obstacle.ts";
+import { Checkpoints } from "./checkpoints.ts";
+import type { JobSecrets } from "./job-secrets.ts";
+import type { JobStore } from "./job-store.ts";
+import type { NewJob } from "./new-job.ts";
+import { inspectingHost } from "./runnable-plan.ts";
+
+/** Readers of committed records see nothing between two checkpoints. */
+const checkpointIntervalMsMax = 30_000;
+const change =
+  "To change that, stop it with a savepoint, and start it from there with 'sink.delivery-guarantee' = 'exactly-once'.";
+
+const connectorOf = ({ table }: ConnectedTable): string => table.options.get("connector") ?? "";
+
+/** Whether each checkpoint makes files, so that frequent ones would leave many small files. */
+export const makesFiles = (table: ConnectedTable): boolean => /^(filesystem|iceberg)$/.test(connectorOf(table));
+
+/** Whether a row that comes again after a crash leaves the table as it was. */
+const ignoresRepeats = (table: ConnectedTable): boolean =>
+  makesFiles(table) ||
+  connectorOf(table) === "blackhole" ||
+  (table.primaryKey.length > 0 && connectorOf(table) !== "print");
+
+export class JobGuarantee {
+  /** Whether the Kafka tables without a guarantee are written in transactions. */
+  hasDefaultTransaction = false;
+  /** Undefined before the first run. */
+  guarantee: Guarantee | undefined;
+  readonly #jobId: string;
+  readonly #host: ConnectorHost;
+  readonly #secrets: JobSecrets;
+  readonly #connectors: Connectors;
+
+  constructor(jobId: string, host: ConnectorHost, secrets: JobSecrets, connectors: Connectors) {
+    this.#connectors = connectors;
+    this.#jobId = jobId;
+    this.#host = host;
+    this.#secrets = secrets;
+  }
+
+  /** Call this before each run, when the job has its state and its login. */
+  async choose(job: Omit<NewJob, "results">, store: JobStore, signal: AbortSignal): Promise<void> {
+    // Without stored checkpoints, no successor would continue after a crash, or end the open transaction.
+    const isLasting = Boolean(job.script) && (!store.isTemporary || store.mirrored !== undefined);
+    if (!isLasting || job.settings.isBatch === true) {
+      this.guarantee = atLeastOnce();
+      return;
+    }
+    const sinks = job.plan.createJob(inspectingHost).sinks.map(({ table }) => table);
+    const optionsOf = (table: ConnectedTable) => this.#connectors.of(table).kafkaOptions?.(this.#secrets.note(table));
+    const kafkaTables = sinks.flatMap((table) => (table && optionsOf(table)) ?? []);
+    const shared = kafkaTables.filter(({ delivery }) => delivery === null || delivery === "exactly-once");
+    const hasDefault = shared.some(({ delivery }) => delivery === null);
+    const obstacle = hasDefault ? await this.#obstacle(job, new Checkpoints(store.state), shared, signal) : null;
+    this.hasDefaultTransaction = hasDefault && obstacle === null;
+    const othersIgnoreRepeats = sinks.every(
+      (table) => table !== null && (optionsOf(table) !== undefined || ignoresRepeats(table)),
+    );
+    if (obstacle !== null) this.guarantee = atLeastOnce(`It is at least once, because ${obstacle}. ${change}`);
+    else this.guarantee = othersIgnoreRepeats && shared.length === kafkaTables.length ? exactlyOnce : atLeastOnce();
+  }
+
+  async #obstacle(
+    { settings }: Omit<NewJob, "results">,
+    checkpoints: Checkpoints,
+    tables: readonly KafkaTableOptions[],
+    signal: AbortSignal,
+  ): Promise<string | null> {
+    if (!checkpoints.hasDefaultsOf("0.6")) return "it was started before exactly-once became the default";
+    if (settings.checkpointIntervalMs === 0) return "it takes no checkpoints";
+    if (settings.checkpointIntervalMs > checkpointIntervalMsMax)
+      return `its checkpoint interval is above ${checkpointIntervalMsMax / 1000} s, and its results would wait that long`;
+    const option = optionAgainstTransaction(tables);
+    // The transaction has the id of the first table. One that asks for it fails without the permissions.
+    if (option !== null || tables[0]!.delivery !== null) return option;
+    // The response is kept, because a job must not give up its transaction while one may be open.
+    const stored = checkpoints.transactionCheck;
+    if (stored?.jobId === this.#jobId) return stored.obstacle;
+    const obstacle = await clusterObstacle(tables[0]!, this.#jobId, this.#host, signal);
+    checkpoints.transactionCheck = { jobId: this.#jobId, obstacle };
+    return obstacle;
+  }
+}
