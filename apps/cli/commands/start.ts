@@ -9,6 +9,7 @@ import { loadServer, type Server } from "../base/load-server.ts";
 import { LoadingBar } from "../base/loading-bar.ts";
 import { onParentGone, onStopRequest, orphanMsMax } from "../base/stop-request.ts";
 import { supervisedVariable } from "../base/supervised.ts";
+import { rehearseIfCopied } from "../cluster/copied-folder.ts";
 import { announce } from "../cluster/ready-line.ts";
 import type { Nodes, SupervisorOptions } from "../cluster/supervisor.ts";
 import { registryOfSupervisor } from "../cluster/supervisor-registry.ts";
@@ -201,6 +202,10 @@ async function machine(flags: StartFlags, supervision: SupervisorOptions): Promi
   return Machine.plan(count, { ...withAdvertised(flags, options), bothLoopbacks: isHostDefault(flags) }, supervision);
 }
 
+/** Whether the user has set the node's listeners up, so that this command may have no way to log in there. */
+const hasOwnSettings = (flags: StartFlags): boolean =>
+  flags.config !== undefined || flags.env === true || flags.set.some((text) => text.startsWith("listeners="));
+
 /** Runs a process for each broker, until a signal arrives. */
 async function startNodes(
   io: CliIo,
@@ -230,6 +235,7 @@ async function startNodes(
   try {
     const started = await nodes.start();
     if (started === null) return await stopped;
+    if (!hasOwnSettings(flags)) await rehearseIfCopied(io, started, nodes.processes.length);
     await restore?.into(started);
     door = await consoleBeside(io, flags, started, services);
     announce(io, flags, { ...started, brokers: nodes.processes.length }, null, door);
@@ -249,9 +255,7 @@ async function startNodes(
  * join groups before the restore does. Returns false for a node that cannot be started like that.
  */
 async function restoreAside(io: CliIo, flags: StartFlags, server: Server, restore: StartRestore): Promise<boolean> {
-  const hasOwnListeners =
-    flags.config !== undefined || flags.env === true || flags.set.some((text) => text.startsWith("listeners="));
-  if (hasOwnListeners || flags.memory === true) return false;
+  if (hasOwnSettings(flags) || flags.memory === true) return false;
   const set = flags.set.filter((text) => !text.startsWith("advertised.listeners="));
   const { node, secure } = await nodeOf(io, { ...flags, set, listen: "127.0.0.1:0" }, server, restore);
   const logger = server.createProcessLogger({ level: flags.logLevel, isTerminal: io.isTerminal });
@@ -330,6 +334,8 @@ async function start(
         if (flags.memory !== true && io.environment[supervisedVariable] !== "1") refuseFewerCores(started.settings, 1);
         secure?.nameBootstrap(started.bootstrap);
         const surroundings = surroundingsOf(started, options, secure);
+        if (io.environment[supervisedVariable] !== "1" && !hasOwnSettings(flags))
+          await rehearseIfCopied(io, surroundings, 1);
         if (!isRestoredAside) await restore?.into(surroundings);
         door = await consoleBeside(io, flags, surroundings, services);
         announce(io, flags, started, secure, door);

@@ -1,7 +1,7 @@
 // Reads what a round of a backup needs to know about its source, besides the records.
 import type { Acl, KafkaError } from "@blumfeld/client";
 import { groupBy } from "@blumfeld/core/base";
-import { originalProducerId } from "@blumfeld/core/model";
+import { originalProducerId, replacedPrefix } from "@blumfeld/core/model";
 import { ApiKey } from "@blumfeld/core/protocol";
 import { isLastingFailure } from "../base/groups.ts";
 import {
@@ -10,6 +10,7 @@ import {
   type Cluster,
   type ClusterTopic,
   type CopiedSettings,
+  type DescribedTopic,
   describeAcls,
   type Group,
   isRefusal,
@@ -42,6 +43,20 @@ export interface Survey {
   readonly problems: readonly Problem[];
 }
 
+/** A topic that a switch has replaced gets no more records, so its backup would look current for ever. */
+function replacementProblems(source: Cluster, topics: ReadonlyMap<ClusterTopic, DescribedTopic | null>): Problem[] {
+  const replaced = [...topics].flatMap(([{ name }, described]) =>
+    described?.follows.startsWith(replacedPrefix)
+      ? { name, successor: described.follows.slice(replacedPrefix.length) }
+      : [],
+  );
+  if (replaced.length === 0) return [];
+  const names = someNames(replaced.map(({ name }) => name));
+  const text = `The cluster ${replaced[0]!.successor} has taken ${names} over from ${source.address}, so this backup lacks all records since then.`;
+  const repair = "stop this backup, and start it with the new primary's address and the same place";
+  return [{ subject: "replaced", kind: "missing", text, repair }];
+}
+
 /**
  * Reads the source's groups, topics and ACLs. What this user may not read becomes a problem instead of a failure. A
  * problem is a warning in the backup's status. Null stands for settings or ACLs that may not be read.
@@ -52,18 +67,20 @@ export async function surveyOf(source: Cluster, options: SaveOptions): Promise<S
   const { failures, groups } = await readGroups(source, (topic) => isSelected(selection, topic));
   await source.refresh();
   const topics = new Map<ClusterTopic, CopiedSettings | null>();
-  for (const [topic, described] of await describedTopics(source, selection))
+  const all = await describedTopics(source, selection);
+  for (const [topic, described] of all)
     topics.set(topic, described && { own: described.own, inherited: described.inherited, storage: described.storage });
   const problems = [
     ...settingsProblems([...topics].filter(([, settings]) => settings === null).map(([{ name }]) => name)),
     ...selectionProblems(source, selection),
+    ...replacementProblems(source, all),
     ...groupProblems(new Map([...failures].filter(([id, error]) => isLastingFailure(id, error)))),
   ];
   let acls: Acl[] | null = null;
   try {
-    const all = copiesAcls ? ((await describeAcls(source)) ?? []) : [];
+    const allAcls = copiesAcls ? ((await describeAcls(source)) ?? []) : [];
     const names = [...topics.keys()].map(({ name }) => name);
-    acls = selectedAcls(all, selection, names);
+    acls = selectedAcls(allAcls, selection, names);
   } catch (error) {
     if (!isRefusal(asKafkaError(error))) throw error;
     const repair = "allow the user Describe on the cluster, or start the backup with --no-acls";

@@ -53,15 +53,9 @@ test("tombstones may be missed by a copy that was behind for longer than they ar
     const settings = { own: { "cleanup.policy": policy, "delete.retention.ms": `${keptMs}` }, inherited: {} };
     return takeTombstoneProblem([one], settings, 10 + lagMs)?.subject === "tombstones:orders";
   };
-  const behind = cursorWith({ behindCount: 1 });
-  expect([isMissed(behind, 30_001, 1), isMissed(behind, 30_000, 1), isMissed(behind, 40_000, 40_000)]).toEqual([
-    true,
-    false,
-    false,
-  ]);
-  expect(isMissed(behind, 40_000, 1, "delete")).toBe(false);
-  for (const fields of [{}, { behindCount: 1, endOffset: 0 }])
-    expect(isMissed(cursorWith(fields), 40_000, 1)).toBe(false);
+  // However long a copy was behind, it has missed nothing if it then gets every offset.
+  expect(isMissed(cursorWith({ behindCount: 1 }), 86_400_000, 1)).toBe(false);
+  expect(isMissed(cursorWith({ compactedSinceMs: 10 }), 40_000, 1, "delete")).toBe(false);
   const compacted = cursorWith({ compactedSinceMs: 10 });
   expect([isMissed(cursorWith(compacted), 5, 5), isMissed(compacted, 6, 5), isMissed(compacted, 6, 5)]).toEqual([
     false,

@@ -53,7 +53,8 @@ export function gapProblem(cursor: Cursor, notices: Iterable<Problem>): Problem 
 
 /**
  * Returns a problem if the copy of a compacted topic may have missed tombstones, and so keeps deleted keys. The source
- * removes a tombstone after `delete.retention.ms`, so that can happen if a partition has been behind for longer.
+ * removes a tombstone after `delete.retention.ms`, so that can happen if a partition has been behind for longer, and
+ * compaction has removed records that it had not copied yet.
  *
  * Call it before and after copying. It resets each cursor's `compactedSinceMs`, so the caller must not drop the result.
  */
@@ -66,13 +67,8 @@ export function takeTombstoneProblem(
   const tombstoneRetentionMs = Number(settingOf(settings, "delete.retention.ms"));
   let behindSinceMs: number | null = null;
   for (const cursor of cursors) {
-    const { behindCount, compactedSinceMs, completeMs, endOffset } = cursor;
-    const isBehind = endOffset > 0 && behindCount > 0;
-    const lagMs = nowMs - (completeMs ?? nowMs);
-    // A short lag is normal, and must not cause an alarm even if the retention is shorter still.
-    if (isBehind && lagMs > Math.max(transientMsMax, tombstoneRetentionMs)) behindSinceMs ??= completeMs;
+    const { compactedSinceMs } = cursor;
     // If the copier has met gaps that compaction left, `compactedSinceMs` is the `completeMs` that the cursor had then.
-    // In that case even a short lag counts.
     const lagAtGapMs = nowMs - (compactedSinceMs ?? nowMs);
     if (lagAtGapMs > tombstoneRetentionMs) behindSinceMs ??= compactedSinceMs;
     cursor.compactedSinceMs = null;
