@@ -102,8 +102,8 @@ export const killTests: readonly KillTest[] = [
   {
     name: "world-restores",
     folders: ["platform/standby", "platform/sql/failover", "apps/cli/standby"],
-    short: "world --events rebuild,rewind,rehearse,wipe,takeover",
-    full: "world --long --events rebuild,rewind,rehearse,wipe,takeover",
+    short: "world --events rebuild,rewind,rehearse,clone,wipe,takeover",
+    full: "world --long --events rebuild,rewind,rehearse,clone,wipe,takeover",
     ciSeed: 2,
   },
 ];

@@ -154,7 +154,7 @@ export class World implements AsyncDisposable {
 
   /** A cause lasts into the next step, in which the work may read its record again. */
   hasNoticeCause(name: string, subject: string): boolean {
-    // Every copy includes this compacted topic, and cannot know whether it has missed tombstones in a day without a look.
+    // Every copy includes this compacted topic, whose tombstones it may miss in a day without a look.
     if (["backup", "standby"].includes(name) && subject.includes("_schemas")) return this.clocks.hasSkippedDay;
     return (this.#noticeCauses.get(name) ?? Number.NEGATIVE_INFINITY) >= this.step - 1;
   }

@@ -1,5 +1,5 @@
 // The restores from an encrypted backup: after the loss of the machine, to an earlier moment, and as a rehearsal.
-import { rmSync, writeFileSync } from "node:fs";
+import { cpSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fixedEvent, type WorldEvent } from "../events/event.ts";
 import type { Site } from "../machine/site.ts";
@@ -85,6 +85,25 @@ async function rehearse(world: World, sharesWarehouse: boolean): Promise<void> {
   await old.mustBlum("backup", "forget", place);
 }
 
+/** The copy has production's connectors, and must find out by itself that its original still exists. */
+async function startCopiedFolder(world: World): Promise<void> {
+  const { machine } = world;
+  const copy = machine.addSite(machine.site.warehouse);
+  await machine.site.stop();
+  cpSync(machine.site.folder, copy.folder, { recursive: true });
+  await Promise.all([machine.site.start(), copy.start()]);
+  {
+    await using producer = new Users({ site: copy }).producer();
+    await producer.send(world.recordsOf(ordersTopic, [world.rowOf(rehearsedId)]));
+  }
+  await world.placeOrders();
+  await housekeeping();
+  await world.judgeOutputs();
+  const { role } = await copy.blumJson<{ role: string }>("standby", "role");
+  if (role !== "rehearsal") world.faults.set("copy", `it is a ${role} beside its original`);
+  await copy.destroy({ keepsWarehouse: true });
+}
+
 function withEitherWarehouse(
   name: string,
   text: string,
@@ -106,4 +125,5 @@ export const restoreEvents: readonly WorldEvent[] = [
   fixedEvent("rebuild", "the machine is lost, and only its backup remains", loseMachine),
   withEitherWarehouse("rewind", "an earlier moment is restored", rewind),
   withEitherWarehouse("rehearse", "a restore is rehearsed beside production", rehearse),
+  fixedEvent("clone", "the stopped machine's folder is copied, and both are started", startCopiedFolder),
 ];

@@ -1,9 +1,16 @@
 // The events of disks. A site has one broker, so it must rebuild what follows from its records, and report the rest.
+import { readFileSync, statSync, truncateSync } from "node:fs";
 import { join } from "node:path";
 import { seededRandom } from "@blumfeld/core/base";
 import { FileDisk } from "@blumfeld/host/disk";
 import { FileDamage, type Harm, harms } from "../../../support/replicas/file-damage.ts";
-import { type DataDirectory, flawOf, logFolders, metadataFolder } from "../../../support/replicas/stored-files.ts";
+import {
+  type DataDirectory,
+  fileNames,
+  flawOf,
+  logFolders,
+  metadataFolder,
+} from "../../../support/replicas/stored-files.ts";
 import { ordersTopic } from "../parts/part.ts";
 import { housekeeping, poll } from "../waiting.ts";
 import type { World } from "../world.ts";
@@ -84,7 +91,26 @@ function flipRecord(directory: DataDirectory, folder: string, below: Below) {
   );
 }
 
+/** Cuts each segment to the size that it had at its last sync. The services' own folders keep everything, so they are ahead. */
+function dropUnsynced(world: World, directory: DataDirectory): void {
+  const lines = readFileSync(join(world.folder, "synced.txt"), "utf8").trimEnd().split("\n");
+  const syncedBytes = new Map(lines.map((line) => line.split(" ").map(Number) as [number, number]));
+  for (const folder of logFolders(directory))
+    for (const name of fileNames(directory, folder).filter((each) => each.endsWith(".log"))) {
+      const file = join(directory.path, folder, name);
+      const { ino, size } = statSync(file);
+      const keptBytes = syncedBytes.get(ino) ?? 0;
+      if (keptBytes < size) truncateSync(file, keptBytes);
+    }
+}
+
 export const diskEvents: readonly WorldEvent[] = [
+  diskEvent("blackout", "the machine loses its power, and all that it has not synced", async (world, directory) => {
+    const { site } = world.machine;
+    await site.kill();
+    dropUnsynced(world, directory);
+    await site.start();
+  }),
   diskEvent("rot", "bits flip in the metadata log, and beside every log", async (world, directory, below) => {
     whileFrozen(world, () => {
       harmDerivedFiles(directory, below, ["flip"]);

@@ -14,6 +14,8 @@ const commandMsMax = 120_000;
 export class Machine {
   /** The one that users are given. */
   site: Site;
+  /** Whether an earlier release has started the work, which is then exactly once only if it asks for that. */
+  readonly needsOldSettings: boolean;
   readonly #sites: Site[] = [];
   readonly #buildUnderTest: string;
   readonly #programs: Program[] = [];
@@ -26,6 +28,7 @@ export class Machine {
   constructor(build: string, release: string | null, folder: string) {
     this.#buildUnderTest = build;
     this.#release = release;
+    this.needsOldSettings = release !== null;
     this.#folder = folder;
     this.#preload = this.bundle(new URL("preload.ts", import.meta.url), "preload.cjs");
     this.site = this.addSite();

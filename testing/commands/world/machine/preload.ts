@@ -1,5 +1,15 @@
 // Runs first in every process and thread of the world. It moves their clocks and timers as the file of `clocks.ts` says.
-import fs, { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import fs, {
+  appendFileSync,
+  existsSync,
+  fstatSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import { Socket } from "node:net";
 import { setFlagsFromString } from "node:v8";
@@ -60,7 +70,27 @@ const statSync = new Proxy(fs.statSync, {
     return status;
   },
 });
-Object.assign(fs, { statSync });
+/** Returns the function that notes how much of a segment is on the disk once a sync has ended. A power cut keeps only that. */
+function beginSync(descriptor: number): () => void {
+  if (!/\.log(\.\w+)?$/.test(readlinkSync(`/proc/self/fd/${descriptor}`))) return () => {};
+  const { ino, size } = fstatSync(descriptor);
+  return () => appendFileSync(`${folder}/synced.txt`, `${ino} ${size}\n`);
+}
+
+const { fsync: realSync, fsyncSync: realSyncNow } = fs;
+function fsync(descriptor: number, done: fs.NoParamCallback): void {
+  const note = beginSync(descriptor);
+  realSync(descriptor, (error) => {
+    if (error === null) note();
+    done(error);
+  });
+}
+function fsyncSync(descriptor: number): void {
+  const note = beginSync(descriptor);
+  realSyncNow(descriptor);
+  note();
+}
+Object.assign(fs, { fsync, fsyncSync, statSync });
 syncBuiltinESMExports();
 
 const dueTimes = new Map<Timer, number>();

@@ -19,7 +19,6 @@ const settings = [
   "transaction.remove.expired.transaction.cleanup.interval.ms=1000",
   "delegation.token.expiry.check.interval.ms=1000",
   "connect.offset.flush.interval.ms=1000",
-  "connect.exactly.once.source.support=enabled",
 ];
 
 /** Release 0.4 deletes an idle share group at this check, so it runs without this setting. */
@@ -80,10 +79,11 @@ export class Site {
   }
 
   async start(...options: readonly string[]): Promise<void> {
-    const { blumFile, runsRelease04 } = this.#machine;
+    const { blumFile, needsOldSettings, runsRelease04 } = this.#machine;
     for (const name of processNames) if (!this.#ports.has(name)) this.#ports.set(name, await freePort());
     const sets = [
       ...settings,
+      ...(needsOldSettings ? ["connect.exactly.once.source.support=enabled"] : []),
       ...serviceNames.map((name) => `${name}.listeners=${this.urlOf(name)}`),
       ...(runsRelease04 ? [] : [eagerGroupExpiry]),
       `catalog.warehouse=${this.warehouse}`,

@@ -57,7 +57,8 @@ export class Users {
   }
 
   producer(options: { readonly transactionalId?: string } = {}): Producer {
-    return new Producer({ ...this.loginOf("app"), ...options });
+    // The judge counts on every acknowledged order, also after a power cut.
+    return new Producer({ ...this.loginOf("app"), durable: true, ...options });
   }
 
   /** The topic keeps its records forever, unless `configs` says otherwise. */

@@ -11,7 +11,7 @@ import { ownWorker } from "./own-worker.ts";
 import type { Part } from "./part.ts";
 import { postgresSource } from "./postgres-source.ts";
 import { shop } from "./shop.ts";
-import { sqlCopy, sqlTable, sqlWindows } from "./sql-jobs.ts";
+import { sqlAtLeastOnce, sqlCopy, sqlTable, sqlWindows } from "./sql-jobs.ts";
 
 export const allParts: readonly Part[] = [
   httpSink,
@@ -20,6 +20,7 @@ export const allParts: readonly Part[] = [
   postgresSource,
   lakeTable,
   sqlCopy,
+  sqlAtLeastOnce,
   sqlWindows,
   sqlTable,
   ksqlTable,

@@ -1,11 +1,11 @@
-// The users' own programs: `node PROGRAM NAME TOPIC LOGIN`. It is bundled with the libraries of the build under test.
+// The users' own programs: `node PROGRAM NAME TOPIC LOGIN old|new`. It is bundled with the libraries of the build under test.
 import { appendFileSync } from "node:fs";
 import { Consumer, ShareConsumer, string, topic } from "@blumfeld/client";
 import { KafkaStreams, StreamsBuilder } from "@blumfeld/streams";
 
 type Message = { valueText(): string | null };
 
-const [name, input, loginText] = process.argv.slice(2) as [string, string, string];
+const [name, input, loginText, age] = process.argv.slice(2) as [string, string, string, "old" | "new"];
 const login: { bootstrapServers: string } = JSON.parse(loginText);
 const stop = new AbortController();
 const { signal } = stop;
@@ -42,7 +42,7 @@ if (name === "streams") {
     stateDirectory: name,
     defaultKeySerde: string(),
     defaultValueSerde: string(),
-    processingGuarantee: "exactly_once_v2",
+    ...(age === "old" && { processingGuarantee: "exactly_once_v2" }),
   });
   application.onStateChange((state) => {
     if (state !== "error") return;

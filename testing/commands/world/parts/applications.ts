@@ -19,6 +19,7 @@ function startApplication({ folder, machine, users }: World, name: string, commi
     name,
     ordersTopic,
     JSON.stringify(users.loginOf("app")),
+    machine.needsOldSettings ? "old" : "new",
   ]);
   return {
     program,

@@ -6,6 +6,9 @@ import type { EnterHold, Listing } from "./part.ts";
 
 export const plainJson = { "value.converter": "JsonConverter", "value.converter.schemas.enable": "false" };
 
+export const oldSinkSettings = ({ machine }: World) =>
+  machine.needsOldSettings ? { "consumer.override.isolation.level": "read_committed" } : {};
+
 export function controlsOf(world: World, owner: User, name: string) {
   const call = (method: string, path: string, body?: unknown) =>
     world.users.call(owner, "connect", `${method} /connectors/${name}/${path}`, body);
@@ -26,7 +29,7 @@ export async function startConnector(world: World, owner: User, name: string, co
   await controls.call("PUT", "config", {
     "key.converter": "StringConverter",
     "value.converter": "StringConverter",
-    "consumer.override.isolation.level": "read_committed",
+    ...oldSinkSettings(world),
     // An outage can last a year here.
     "blumfeld.task.retry.timeout.ms": "-1",
     ...config,

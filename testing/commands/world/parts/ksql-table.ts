@@ -1,15 +1,18 @@
-// A user's exactly-once ksqlDB aggregate.
+// A user's ksqlDB aggregate.
 import { commitRequests } from "../machine/trap.ts";
 import { idsInTable, ordersTopic, type Part } from "./part.ts";
 
 const topic = "ksql-table";
-const streamsProperties = { "auto.offset.reset": "earliest", "processing.guarantee": "exactly_once_v2" };
 
 export const ksqlTable: Part = {
   name: "ksql-table",
   guarantee: { delivery: "exactly once" },
   holds: ["paused"],
   async start(world) {
+    const streamsProperties = {
+      "auto.offset.reset": "earliest",
+      ...(world.machine.needsOldSettings && { "processing.guarantee": "exactly_once_v2" }),
+    };
     const run = <Result>(ksql: string) =>
       world.users.call<[Result]>("app", "ksql", "POST /ksql", { ksql, streamsProperties });
     await run(

@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePort } from "../../compat/runner/process.ts";
 import { until } from "../waiting.ts";
+import { oldSinkSettings } from "./connector.ts";
 import { idsIn, ordersTopic, type Part } from "./part.ts";
 
 const name = "own-worker";
@@ -12,7 +13,8 @@ export const ownWorker: Part = {
   name,
   guarantee: { delivery: "at least once" },
   holds: ["stopped"],
-  async start({ folder, machine, users }) {
+  async start(world) {
+    const { folder, machine, users } = world;
     const url = `http://127.0.0.1:${await freePort()}`;
     const file = join(folder, `${name}.txt`);
     writeFileSync(file, "");
@@ -38,7 +40,7 @@ export const ownWorker: Part = {
       "connector.class": "FileStreamSink",
       "key.converter": "StringConverter",
       "value.converter": "StringConverter",
-      "consumer.override.isolation.level": "read_committed",
+      ...oldSinkSettings(world),
       topics: ordersTopic,
       file,
     });

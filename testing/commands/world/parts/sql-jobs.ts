@@ -1,5 +1,5 @@
-// Exactly-once SQL jobs: one copies the orders, one collects them in windows of their devices' time, and one counts them
-// in a materialized table.
+// SQL jobs: two copy the orders, one of them at least once. One collects them in windows of their devices' time, and one
+// counts them in a materialized table.
 
 import { GatewayClient } from "@blumfeld/sql/client";
 import { noOrder } from "../judge.ts";
@@ -23,26 +23,38 @@ function countedIds(records: readonly (readonly [string, string])[]): number[] {
   return rows.flatMap(({ id, n }) => Array<number>(n).fill(id));
 }
 
-async function startJob(world: World, name: string, input: string, columns: string, query: string): Promise<Work> {
+interface JobText {
+  readonly input: string;
+  readonly columns: string;
+  readonly query: string;
+  readonly isAtLeastOnce?: boolean;
+}
+
+const copying: JobText = { input: ordersTopic, columns: "id INT", query: "SELECT id, 1 FROM orders" };
+
+async function startJob(world: World, name: string, { columns, input, isAtLeastOnce, query }: JobText): Promise<Work> {
+  const isOld = world.machine.needsOldSettings;
+  const oldGuarantee = `, 'sink.delivery-guarantee' = 'exactly-once', 'sink.transactional-id-prefix' = '${name}'`;
+  const guarantee = isAtLeastOnce ? ", 'sink.delivery-guarantee' = 'at-least-once'" : isOld ? oldGuarantee : "";
+  const isolation = isOld ? ", 'properties.isolation.level' = 'read_committed'" : "";
   const kafka = (): string =>
     `'connector' = 'kafka', 'format' = 'json', 'properties.bootstrap.servers' = '${world.machine.site.bootstrap}'`;
   const statements = (): string[] => [
     `CREATE TABLE orders (${columns}) WITH (${kafka()}, 'topic' = '${input}',
-       'scan.startup.mode' = 'earliest-offset', 'json.ignore-parse-errors' = 'true', 'properties.isolation.level' = 'read_committed')`,
-    `CREATE TABLE results (id INT, n BIGINT) WITH (${kafka()}, 'topic' = '${name}',
-       'sink.delivery-guarantee' = 'exactly-once', 'sink.transactional-id-prefix' = '${name}')`,
+       'scan.startup.mode' = 'earliest-offset', 'json.ignore-parse-errors' = 'true'${isolation})`,
+    `CREATE TABLE results (id INT, n BIGINT) WITH (${kafka()}, 'topic' = '${name}'${guarantee})`,
     `INSERT INTO results ${query}`,
   ];
   const settings = {
     "pipeline.name": name,
-    "execution.checkpointing.interval": "1 s",
+    ...((isOld || isAtLeastOnce) && { "execution.checkpointing.interval": "1 s" }),
     "execution.checkpointing.savepoint-dir": "savepoints",
   };
   await world.users.createTopic(name);
   let jobId = await run(world, settings, statements());
   return {
     listing: () => ({ list: "jobs", key: jobId }),
-    commit: { by: "sql", request: commitRequests.endTransaction },
+    ...(!isAtLeastOnce && { commit: { by: "sql", request: commitRequests.endTransaction } }),
     output: async () => countedIds(await world.users.recordsOf(name)),
     status: () => world.users.call("admin", "sql", `GET /jobs/${jobId}/exceptions`),
     holds: {
@@ -61,7 +73,15 @@ export const sqlCopy: Part = {
   guarantee: { delivery: "exactly once" },
   announcesGaps: true,
   holds: ["stopped"],
-  start: (world) => startJob(world, "sql-copy", ordersTopic, "id INT", "SELECT id, 1 FROM orders"),
+  start: (world) => startJob(world, "sql-copy", copying),
+};
+
+export const sqlAtLeastOnce: Part = {
+  name: "sql-at-least-once",
+  guarantee: { delivery: "at least once" },
+  announcesGaps: true,
+  holds: ["stopped"],
+  start: (world) => startJob(world, "sql-at-least-once", { ...copying, isAtLeastOnce: true }),
 };
 
 export const sqlTable: Part = {
@@ -112,7 +132,7 @@ export const sqlWindows: Part = {
       GROUP BY id, window_start, window_end`;
     await world.users.createTopic(topic);
     return {
-      ...(await startJob(world, "sql-windows", topic, columns, query)),
+      ...(await startJob(world, "sql-windows", { input: topic, columns, query })),
       // The added row closes the window of the last order.
       accept: (rows, producer) => producer.send(world.recordsOf(topic, [...rows, world.rowOf(noOrder)])),
     };
