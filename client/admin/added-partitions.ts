@@ -1,5 +1,5 @@
 // Gives a group its first offsets in partitions that were just added, also while the group has members.
-import { growthMarkText } from "../base/growth-mark.ts";
+import { commitMetadataText } from "@blumfeld/core/model";
 import type { ClientOptions } from "../connection/options.ts";
 import { Producer } from "../producer/producer.ts";
 import type { AdminCalls, CallOptions } from "./calls.ts";
@@ -23,7 +23,8 @@ export async function startAddedPartitions(
   options: CallOptions,
 ): Promise<void> {
   const places = Array.from({ length: count }, (_, partition) => ({ topic, partition }));
-  const mark = growthMarkText({ parentCount: countBefore, timeMs: calls.cluster.context.clock.wallMs() });
+  const timeMs = calls.cluster.context.clock.wallMs();
+  const mark = commitMetadataText({ kind: "added", parentCount: countBefore, timeMs });
   const missing = async (): Promise<NewGroupOffset[]> => {
     const found = await listGroupOffsets(calls, groupId, places, options);
     // A program that keeps metadata of its own might fail to parse ours.

@@ -1,5 +1,5 @@
 // Connects a consumer with what makes its run a worker: retries, redelivered dead letters, and named outputs.
-import { workerCommitMetadata } from "@blumfeld/core/model";
+import { commitMetadataText } from "@blumfeld/core/model";
 import { clientError } from "../base/errors.ts";
 import { topicNameOf } from "../base/records.ts";
 import type { ClusterClient } from "../connection/cluster-client.ts";
@@ -28,7 +28,7 @@ export function commitMetadataOf({ database, outputs, retry, transaction }: Work
   if (outputs !== undefined && !Array.isArray(outputs))
     throw clientError("CLIENT_INVALID_OPTION", "the option outputs of run must be an array of topics");
   const names = outputs?.map(topicNameOf) ?? [];
-  const metadata = workerCommitMetadata({ outputs: names, deadLetter: retry?.deadLetter ?? null });
+  const metadata = commitMetadataText({ kind: "worker", outputs: names, deadLetter: retry?.deadLetter ?? null });
   if (metadata.length <= metadataBytesMax) return metadata;
   const problem = `the option outputs of run needs ${metadata.length} bytes in each commit`;
   throw clientError("CLIENT_INVALID_OPTION", `${problem}, and ${metadataBytesMax} are allowed; name fewer topics`);

@@ -2,8 +2,8 @@
 // which expires, while the letters may stay for much longer.
 import type { Logger } from "@blumfeld/core/base";
 import {
+  continuationOf,
   continuedOffset,
-  mayHaveExpired,
   type OffsetCopy,
   OffsetCopyTopic,
   offsetsRetentionMs,
@@ -84,7 +84,8 @@ export class PositionCopies implements AsyncDisposable {
       if (copy === undefined || committed.some((each) => each.partition === partition)) continue;
       const offset = continuedOffset({ ...copy, partition }, this.#letters);
       this.#retentionMs ??= offsetsRetentionMs(this.#admin);
-      if (offset !== null && mayHaveExpired(copy, this.#wallMs(), await this.#retentionMs))
+      const facts = { copy, groupOffset: null, nowMs: this.#wallMs(), retentionMs: await this.#retentionMs };
+      if (offset !== null && continuationOf(facts) === "copy")
         positions.push({ partition, offset, metadata: offset === copy.offset ? copy.metadata : null });
     }
     return positions;

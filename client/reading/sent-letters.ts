@@ -2,6 +2,7 @@
 // brokers may refuse one letter and accept those behind it. These are listed in the offset's metadata.
 import { deflateRawSync, inflateRawSync } from "node:zlib";
 import type { Logger } from "@blumfeld/core/base";
+import { commitMetadataText, parseCommitMetadata, type ReplayNote } from "@blumfeld/core/model";
 import type { Admin } from "../admin/admin.ts";
 import { throwItem } from "../admin/calls.ts";
 import { clientError, KafkaError } from "../base/errors.ts";
@@ -15,28 +16,16 @@ export interface LetterPlace {
   readonly offset: number;
 }
 
-/** The letters before `end` were being sent, all with this timestamp, and may or may not have arrived. */
-interface Sending {
-  readonly end: number;
-  readonly timestamp: number;
-}
-
-interface Progress {
+interface Progress extends Omit<ReplayNote, "sent"> {
   /** All letters before this offset are done. */
   readonly reached: number;
   /** The offsets of later letters that were sent. */
   readonly ahead: Set<number>;
-  readonly sending?: Sending | undefined;
-  /** Only in the common position: some failed group has a position of its own. */
-  readonly hasGroups?: boolean | undefined;
 }
-
-const metadataPrefix = "sent:";
 
 export function metadataOf(progress: Progress): string {
   const { hasGroups, sending } = progress;
-  const words = [aheadText(progress), sending && `sending:${sending.end}:${sending.timestamp}`, hasGroups && "groups"];
-  return words.filter(Boolean).join(" ");
+  return commitMetadataText({ kind: "replay", sent: aheadText(progress), sending, hasGroups });
 }
 
 /** The distances between the offsets, compressed, because brokers accept only 4 KiB of metadata by default. */
@@ -44,23 +33,20 @@ function aheadText({ ahead, reached }: Progress): string {
   const offsets = [...ahead].filter((offset) => offset >= reached).sort((one, other) => one - other);
   if (offsets.length === 0) return "";
   const distances = offsets.map((offset, at) => offset - (offsets[at - 1] ?? reached));
-  return metadataPrefix + deflateRawSync(distances.join(",")).toString("base64");
+  return deflateRawSync(distances.join(",")).toString("base64");
 }
 
 export function progressOf(reached: number, metadata: string | null): Progress {
+  const parsed = parseCommitMetadata(metadata);
+  const { hasGroups = false, sending, sent }: ReplayNote = parsed.kind === "replay" ? parsed : {};
+  const distances = sent === undefined ? [] : inflateRawSync(Buffer.from(sent, "base64")).toString().split(",");
   const ahead = new Set<number>();
-  const words = (metadata ?? "").split(" ");
-  if (words[0]!.startsWith(metadataPrefix)) {
-    const distances = inflateRawSync(Buffer.from(words[0]!.slice(metadataPrefix.length), "base64"));
-    let offset = reached;
-    for (const distance of distances.toString().split(",")) {
-      offset += Number(distance);
-      ahead.add(offset);
-    }
+  let offset = reached;
+  for (const distance of distances) {
+    offset += Number(distance);
+    ahead.add(offset);
   }
-  const match = /\bsending:(\d+):(\d+)/.exec(metadata ?? "");
-  const sending = match === null ? undefined : { end: Number(match[1]), timestamp: Number(match[2]) };
-  return { reached, ahead, sending, hasGroups: words.includes("groups") };
+  return { reached, ahead, sending, hasGroups };
 }
 
 type ProgressByPartition = Map<number, Progress>;

@@ -3,8 +3,8 @@
 // that a crash can only leave it behind, and repeat messages.
 import { type Logger, OneAtATime, unlessAborted } from "@blumfeld/core/base";
 import {
+  continuationOf,
   continuedOffset,
-  mayHaveExpired,
   type OffsetCopy,
   type OffsetCopyClients,
   OffsetCopyTopic,
@@ -45,8 +45,6 @@ export interface WorkerOffsetsContext {
   matches(topic: string): boolean;
 }
 
-/** Kafka's default. It is assumed if the cluster does not tell, so that a deletion counts for users with few rights too. */
-const retentionMsDefault = 7 * 86_400_000;
 const closeMsMax = 5000;
 const refusalCodes: ReadonlySet<string> = new Set([
   "TOPIC_AUTHORIZATION_FAILED",
@@ -117,7 +115,7 @@ export class WorkerOffsets {
     await this.#read(async (admin) => {
       const copied = places.filter((place) => this.#topic.get(place) !== undefined);
       if (copied.length === 0) return;
-      const retentionMs = (await offsetsRetentionMs(admin)) ?? retentionMsDefault;
+      const retentionMs = await offsetsRetentionMs(admin);
       const logs = await admin.describeTopics([...new Set(copied.map(({ topic }) => topic))]);
       for (const place of copied) {
         const { partition, topic } = place;
@@ -126,7 +124,7 @@ export class WorkerOffsets {
         if (log.error?.retriable) throw log.error;
         const offset = continuedOffset({ ...copy, partition }, log);
         const fields = { groupId, topic, partition, offset };
-        if (offset === null || !mayHaveExpired(copy, wallMs(), retentionMs)) {
+        if (offset === null || continuationOf({ copy, groupOffset: null, nowMs: wallMs(), retentionMs }) === "anew") {
           logger.warn(fields, "the group's offsets were deleted, so the worker begins where autoOffsetReset says");
           continue;
         }

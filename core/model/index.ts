@@ -10,11 +10,10 @@
 //
 // Compressed batches are read and rewritten by core/compression (readBatchRecords, repackBatch).
 
-export * from "./checkpoint-commit.ts";
 export * from "./cluster-role.ts";
+export * from "./commit-metadata.ts";
 export * from "./control-record.ts";
 export * from "./copied-log.ts";
-export { splitCountNote, withCountNote } from "./count-note.ts";
 export { crc32c, crc32cIsNative } from "./crc32c.ts";
 export * from "./fetched-order.ts";
 export * from "./gap-ranges.ts";
@@ -25,7 +24,7 @@ export * from "./log-ancestors.ts";
 export * from "./log-identity.ts";
 export * from "./log-place.ts";
 export {
-  mayHaveExpired,
+  continuationOf,
   needsNewDate,
   type OffsetCopy,
   offsetCopiesTopic,
@@ -43,9 +42,9 @@ export * from "./record-cursor.ts";
 export * from "./record-problem.ts";
 export * from "./record-validation.ts";
 export { varlongBytes, writeVarint, writeVarlong } from "./record-writer.ts";
+export { redeliveryTopic } from "./redelivery-topic.ts";
 export { repartitionJournalSuffix } from "./repartition-journal.ts";
 export * from "./table-definition.ts";
 export { replacedTimesNotice, TimestampLimits, topicAheadMsMax } from "./timestamp-limits.ts";
 export * from "./topic-name.ts";
 export * from "./topic-partition.ts";
-export { redeliveryTopic, type WorkerTopics, workerCommitMetadata, workerTopicsOf } from "./worker-commit.ts";

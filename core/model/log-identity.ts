@@ -2,6 +2,7 @@
 // its own, and names the topics that it was copied from as its *ancestors*. Its id begins like theirs, by which it
 // also recognizes its other *relatives*, such as a second restore of the same backup.
 import { uuidZero } from "../base/index.ts";
+import { commitMetadataText, parseCommitMetadata } from "./commit-metadata.ts";
 
 /** A topic of which another one is a copy with the same offsets. */
 export interface LogAncestor {
@@ -117,14 +118,15 @@ export function divergenceOf(position: StoredLog & { readonly offset: number }, 
   return nextOffset < offset ? { offset, nextOffset } : null;
 }
 
-const commitPrefix = "topic-id=";
-
 /** The metadata with which a committed offset names its topic's id. */
-export const commitMetadataOf = (topicId: string): string => (isUnknown(topicId) ? "" : commitPrefix + topicId);
+export const commitMetadataOf = (topicId: string): string =>
+  isUnknown(topicId) ? "" : commitMetadataText({ kind: "topicId", topicId });
 
 /** The reverse of `commitMetadataOf`. Returns an empty string for any other metadata. */
-export const topicIdOfCommit = (metadata: string | null | undefined): string =>
-  metadata?.startsWith(commitPrefix) ? metadata.slice(commitPrefix.length) : "";
+export function topicIdOfCommit(metadata: string | null | undefined): string {
+  const parsed = parseCommitMetadata(metadata);
+  return parsed.kind === "topicId" ? parsed.topicId : "";
+}
 
 /** What has become of a partition, as a clause for messages. */
 export function divergenceText({ abortedFrom, isUncertain, nextOffset, offset }: Divergence): string {

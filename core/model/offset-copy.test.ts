@@ -1,6 +1,30 @@
 // When the copy of an offset gets a new date, and what its date proves.
 import { expect, test, vi } from "vitest";
-import { mayHaveExpired, needsNewDate, offsetCopyAgeMsMax, offsetsRetentionMs } from "./offset-copy.ts";
+import {
+  continuationOf,
+  needsNewDate,
+  type OffsetCopy,
+  offsetCopyAgeMsMax,
+  offsetsRetentionMs,
+} from "./offset-copy.ts";
+
+const mayHaveExpired = (copy: OffsetCopy, nowMs: number, retentionMs: number | null): boolean =>
+  continuationOf({ copy, groupOffset: null, nowMs, retentionMs }) === "copy";
+
+test.each([
+  [null, false, "anew"],
+  [4, false, "group"],
+  [null, true, "copy"],
+  [4, true, "copy"],
+  [5, true, "group"],
+  [6, true, "group"],
+])(
+  "with the group at %s and a young copy at 5 (inherited: %s), the result is %s",
+  (groupOffset, isInherited, wanted) => {
+    const copy = { topicId: "a", offset: 5, committedMs: 0 };
+    expect(continuationOf({ copy, groupOffset, isInherited, nowMs: 1, retentionMs: 600 })).toBe(wanted);
+  },
+);
 
 test("a copy is dated anew if its date is missing, old, or from a clock that was ahead", () => {
   const ages = [-offsetCopyAgeMsMax, 1 - offsetCopyAgeMsMax, offsetCopyAgeMsMax - 1, offsetCopyAgeMsMax];

@@ -30,11 +30,39 @@ const assumedRetentionMs = 4 * offsetCopyAgeMsMax;
  * Whether the brokers may have let the copy's offset expire. If they cannot have, a user has deleted it in order to
  * begin again. Half the retention counts as enough, because the brokers have clocks of their own.
  */
-export function mayHaveExpired({ committedMs }: OffsetCopy, nowMs: number, retentionMs: number | null): boolean {
+function mayHaveExpired({ committedMs }: OffsetCopy, nowMs: number, retentionMs: number | null): boolean {
   if (committedMs === undefined) return true;
   // Work that ended while its clock was ahead could not correct the date, so its rest may have any length.
   if (committedMs - nowMs >= offsetCopyAgeMsMax) return true;
   return Math.abs(nowMs - committedMs) >= (retentionMs ?? assumedRetentionMs) / 2;
+}
+
+export interface PositionFacts {
+  readonly copy: OffsetCopy;
+  /** Null if the group has none. */
+  readonly groupOffset: number | null;
+  /** Whether the copy was written in another cluster, before a switch or a restore. */
+  readonly isInherited?: boolean;
+  readonly nowMs: number;
+  /** How long the cluster keeps offsets. Null if it does not tell. */
+  readonly retentionMs: number | null;
+}
+
+/**
+ * Says where work continues.
+ *
+ * | the group's offset | the copy | result |
+ * | --- | --- | --- |
+ * | missing, or below the copy | inherited | `copy`, because a standby and a backup have older offsets than the work had reached |
+ * | present | any other | `group`, because a user may have set it |
+ * | missing | old enough for an expiry, or undated | `copy` |
+ * | missing | younger | `anew`, because a user has deleted the offset |
+ */
+export function continuationOf(facts: PositionFacts): "group" | "copy" | "anew" {
+  const { copy, groupOffset, isInherited = false, nowMs, retentionMs } = facts;
+  if (isInherited && (groupOffset ?? -1) < copy.offset) return "copy";
+  if (groupOffset !== null) return "group";
+  return mayHaveExpired(copy, nowMs, retentionMs) ? "copy" : "anew";
 }
 
 /** The calls of the client's `Admin` that `offsetsRetentionMs` needs. */

@@ -1,7 +1,7 @@
 // Moves groups from the source of a repartitioning to its target. A group moves only if it is exactly at a cut.
 
-import { sum } from "@blumfeld/core/base";
-import { splitCountNote } from "@blumfeld/core/model";
+import { assert, sum } from "@blumfeld/core/base";
+import { parseCommitMetadata } from "@blumfeld/core/model";
 import { throwRefused } from "../base/refused-items.ts";
 import type { Copier } from "./copier.ts";
 import type { Cut } from "./journal.ts";
@@ -39,7 +39,7 @@ export async function cutAtStoppedGroups(copier: Copier, ends: Offsets): Promise
   const stopped = (await readersOf(admin, source.name))
     .filter(({ hasMembers, kind }) => !hasMembers && kind !== "share")
     // A worker may have its real position in a database, and metadata may describe more than the offset does.
-    .filter(({ offsets }) => offsets.every(({ metadata }) => splitCountNote(metadata).rest === ""))
+    .filter(({ offsets }) => offsets.every(({ metadata }) => parseCommitMetadata(metadata).kind === "none"))
     .sort((left, right) => total(left) - total(right));
   for (const { groupId } of stopped) {
     const committed = await committedIn(copier, groupId, source);
@@ -93,6 +93,7 @@ async function moveGroup(copier: Copier, { groupId, hasMembers, kind, retryTopic
       state: "manual",
       nextStep: `it has other offsets in ${target.name} already: delete them to have it moved`,
     };
+  assert(cut.target.length === target.count, "a cut has an offset for each partition of the target");
   const offsets = cut.target.map((offset, partition) => ({ topic: target.name, partition, offset }));
   const refusal = (await admin.alterGroupOffsets(groupId, offsets)).find(({ error }) => error !== null)?.error;
   if (refusal != null) return { state: "waiting", nextStep: `its offsets were refused: ${refusal.message}` };

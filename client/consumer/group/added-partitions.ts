@@ -2,9 +2,8 @@
 // is done with what the earlier partitions, its parents, had before it. docs/design/partitions.md has the reasons.
 
 import { groupByTopic, sleep, type Uuid } from "@blumfeld/core/base";
-import { splitCountNote } from "@blumfeld/core/model";
+import { commitMetadataText, type GrowthMark, parseCommitMetadata, splitCountNote } from "@blumfeld/core/model";
 import { KafkaError } from "../../base/errors.ts";
-import { type GrowthMark, growthMarkText, parseGrowthMark } from "../../base/growth-mark.ts";
 import { lookUpOffsets, offsetSpecs } from "../../base/offset-lookup.ts";
 import type { ClusterClient } from "../../connection/cluster-client.ts";
 import type { AssignedPartition } from "../assigned-partition.ts";
@@ -87,7 +86,7 @@ export class AddedPartitions {
         child.mayBeAdded = isCountUnknown && found.some((one) => one.partition < partition);
         if (partition < history.firstCount || history.marks.some((mark) => mark.parentCount <= partition)) continue;
         // The topic may have grown before, and those partitions are parents too.
-        const parents = found.filter((one) => one.partition < partition && parseGrowthMark(one.metadata) === null);
+        const parents = found.filter((one) => one.partition < partition && growthMarkIn(one.metadata) === null);
         const parentCount = Math.max(history.firstCount, (parents.at(-1)?.partition ?? 0) + 1);
         history.marks.unshift({ parentCount, timeMs: cluster.context.clock.wallMs() });
       }
@@ -105,10 +104,10 @@ export class AddedPartitions {
     const seen = history?.marks.findLast(({ parentCount }) => parentCount <= child.partition);
     child.isAdded = seen !== undefined;
     const isOpen = seen !== undefined && (committed === null || !this.#haveProducersSwitched(seen));
-    const mark = parseGrowthMark(committed?.metadata) ?? (isOpen ? seen : null);
+    const mark = growthMarkIn(committed?.metadata) ?? (isOpen ? seen : null);
     if (mark === null || mark.parentCount > child.partition) return;
     if (child.growthMark !== null || this.#context.commits() === "manual") return;
-    child.growthMark = growthMarkText(mark);
+    child.growthMark = commitMetadataText({ kind: "added", ...mark });
     child.fetchLimit = 0;
     void this.#follow(child, mark);
   }
@@ -213,4 +212,9 @@ export class AddedPartitions {
       await probe.close();
     }
   }
+}
+
+function growthMarkIn(metadata: string | null | undefined): GrowthMark | null {
+  const parsed = parseCommitMetadata(metadata);
+  return parsed.kind === "added" ? parsed : null;
 }

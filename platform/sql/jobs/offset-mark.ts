@@ -1,6 +1,7 @@
 // A job with state marks the offsets that it commits to a table's group. If a new job for the same tables began there,
 // it would replace complete results with those of the remaining input.
 import { createHash } from "node:crypto";
+import { commitMetadataText } from "@blumfeld/core/model";
 import type { OffsetMark } from "../connectors/connector.ts";
 import type { JobSettings } from "./job-settings.ts";
 import type { RunnablePlan } from "./runnable-plan.ts";
@@ -16,5 +17,6 @@ export function offsetMarkOf(
   const tables = sinks.flatMap(({ table }) => (table === null ? [] : table.path.join(".")));
   if (isBatch === true || tables.length === 0 || !shapes.some(({ title }) => remembering.test(title))) return undefined;
   const hash = createHash("sha256").update(JSON.stringify(tables.sort())).digest("hex");
-  return { text: `blumfeld-sql-state:${hash.slice(0, 16)}`, isBinding: ignoresUnclaimedState !== true };
+  const text = commitMetadataText({ kind: "sqlState", hash: hash.slice(0, 16) });
+  return { text, isBinding: ignoresUnclaimedState !== true };
 }

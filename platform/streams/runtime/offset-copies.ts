@@ -11,10 +11,10 @@ import type {
 import type { Clock, Logger } from "@blumfeld/core/base";
 import {
   compareLog,
+  continuationOf,
   divergenceOf,
   isAnotherLog,
   type LogIdentity,
-  mayHaveExpired,
   needsNewDate,
   type OffsetCopy,
   OffsetCopyTopic,
@@ -136,7 +136,8 @@ export class OffsetCopies {
     if (copy === undefined || !this.#fits(input, copy)) return null;
     const { metadata, offset } = copy;
     const fields = { ...alert, ...input, offset };
-    const isDeleted = !mayHaveExpired(copy, clock.wallMs(), await offsetsRetentionMs(admin));
+    const retentionMs = await offsetsRetentionMs(admin);
+    const isDeleted = continuationOf({ copy, groupOffset: null, nowMs: clock.wallMs(), retentionMs }) === "anew";
     const mayBeginAnew = restores === undefined ? !accumulates || beginsAtEnd : restores === "expired";
     if (isDeleted && mayBeginAnew) {
       const text = "the group's offsets were deleted, so the tasks begin where their offset reset policy says";

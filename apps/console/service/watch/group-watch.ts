@@ -2,7 +2,7 @@
 // topic.
 
 import type { Admin, ListedGroup } from "@blumfeld/client";
-import { isCheckpointCommit, type WorkerTopics, workerTopicsOf } from "@blumfeld/core/model";
+import { isCheckpointCommit, parseCommitMetadata, type WorkerTopics } from "@blumfeld/core/model";
 import type { PartitionFacts } from "@blumfeld/operations/diagnosis/cause";
 import { WaitingTimes } from "@blumfeld/operations/diagnosis/waiting-times";
 import type { Cause, GroupRow, Place } from "../../contract/index.ts";
@@ -215,8 +215,9 @@ export class GroupWatch {
             .filter((commit) => !isCheckpointCommit(commit))
             .map(({ metadata, offset, partition, topic }) => {
               const place = this.#placeOf(topic, partition, offset);
-              const worker = workerTopicsOf(metadata);
-              return worker === null ? place : { ...place, worker };
+              const parsed = parseCommitMetadata(metadata);
+              if (parsed.kind !== "worker") return place;
+              return { ...place, worker: { outputs: parsed.outputs, deadLetter: parsed.deadLetter } };
             }),
         );
   }

@@ -1,7 +1,7 @@
 // The offsets at which a sink will continue in the partitions whose group offsets have expired.
 import type { Admin, PartitionOffset } from "@blumfeld/client";
 import type { Clock } from "@blumfeld/core/base";
-import { mayHaveExpired, offsetsRetentionMs, topicPartitionKey } from "@blumfeld/core/model";
+import { continuationOf, offsetsRetentionMs, topicPartitionKey } from "@blumfeld/core/model";
 import { InputLedger, type NoticeStore } from "@blumfeld/service/notices";
 
 export interface CopiedOffsetsParts {
@@ -25,8 +25,9 @@ export async function copiedOffsets(
     log.partitions.flatMap(({ partition }) => {
       const place = { topic: log.name, partition };
       const copy = missing.has(topicPartitionKey(log.name, partition)) ? ledger.copyOf(place, log) : null;
-      const isUsed = copy !== null && (copy.isInherited || mayHaveExpired(copy, clock.wallMs(), retentionMs));
-      return isUsed ? [{ ...place, offset: copy.offset }] : [];
+      if (copy === null) return [];
+      const facts = { copy, groupOffset: null, isInherited: copy.isInherited, nowMs: clock.wallMs(), retentionMs };
+      return continuationOf(facts) === "copy" ? [{ ...place, offset: copy.offset }] : [];
     }),
   );
 }

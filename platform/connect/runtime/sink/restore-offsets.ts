@@ -1,7 +1,7 @@
 // Gives a sink's group the offsets back that have expired while the sink was stopped or had failed, or that a
 // switch or a restore has set back.
 import type { Consumer, TopicPartitionInput } from "@blumfeld/client";
-import { mayHaveExpired } from "@blumfeld/core/model";
+import { continuationOf } from "@blumfeld/core/model";
 import type { ConsumerWatch } from "@blumfeld/service/notices";
 import type { TaskControl } from "../base/task-control.ts";
 
@@ -28,11 +28,9 @@ export async function restoreOffsets(parts: RestoreParts, partitions: readonly T
   const offsets = differing.flatMap((place) => {
     const copy = watch.copyOf(consumer, place);
     if (copy === null) return [];
-    const groupOffset = groupOffsets.get(place) ?? -1;
-    // A standby and a backup have older offsets of the group than the sink had reached.
-    const isLost = copy.isInherited
-      ? groupOffset < copy.offset
-      : groupOffset < 0 && mayHaveExpired(copy, clock.wallMs(), retentionMs);
+    const groupOffset = groupOffsets.get(place) ?? null;
+    const { isInherited } = copy;
+    const isLost = continuationOf({ copy, groupOffset, isInherited, nowMs: clock.wallMs(), retentionMs }) === "copy";
     return isLost ? { ...place, offset: copy.offset, metadata: watch.commitMetadataOf(place) } : [];
   });
   if (offsets.length === 0) return;
