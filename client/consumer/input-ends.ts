@@ -46,5 +46,10 @@ export async function lookUpInputEnds(
     return { topic, partition, offset: found[at]!.offset, stableOffset };
   });
   const ownHash = sum(own, ({ key }) => hashOf(key));
-  return { timeMs, ends, partitions: { own: own.length, all: all.length, ownHash, allHash: sum(all, hashOf) } };
+  const partitions = { own: own.length, all: all.length, ownHash, allHash: sum(all, hashOf) };
+  const deletedTopics = [...topics].filter(
+    (topic) =>
+      metadata.refusal(topic)?.code === "UNKNOWN_TOPIC_OR_PARTITION" && set.all.some((each) => each.topic === topic),
+  );
+  return { timeMs, ends, partitions, ...(deletedTopics.length > 0 && { deletedTopics }) };
 }

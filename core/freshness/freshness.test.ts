@@ -269,3 +269,22 @@ test("the slower of two branches decides how far their source counts, in either 
   ])
     expect(last(...steps, step("d", [quick], { reads })).completeUpToMs).toBe(4990);
 });
+
+test("an output has the weakest guarantee of its steps, and names the one that nobody has asked for", () => {
+  const { last } = world();
+  const exact = { level: "exactly-once" } as const;
+  const asked = { level: "at-least-once" } as const;
+  const unasked = { ...asked, reason: "It lacks a permission." };
+  const after = (first: Step["guarantee"], second: Step["guarantee"]) => {
+    const { guarantee, repeatedBy } = last(
+      step("a", [], { guarantee: first }),
+      step("b", [], { guarantee: second, reads: ["a"] }),
+    );
+    return [guarantee, repeatedBy?.name];
+  };
+  expect(after(exact, exact)).toEqual(["exactly-once", undefined]);
+  expect(after(asked, exact)).toEqual(["at-least-once", "a"]);
+  expect(after(unasked, asked)).toEqual(["at-least-once", "a"]);
+  expect(after(asked, unasked)).toEqual(["at-least-once", "b"]);
+  expect(after(undefined, exact)).toEqual([undefined, undefined]);
+});

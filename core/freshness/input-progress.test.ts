@@ -71,3 +71,10 @@ test("a reader makes progress although its topic grows faster, and waits only fo
   input.onMark({ timeMs: 3, ends: at(50) }, at(0));
   expect(evidence.waitReason).toContain("50 offsets in partition 0");
 });
+
+test("a reader of a deleted topic passes no mark", () => {
+  const { evidence, input } = reader();
+  input.onMark({ timeMs: 1, ends: [], deletedTopics: ["t"] }, []);
+  expect(input.passed([])).toBeNull();
+  expect(evidence.waitReason).toBe("It reads t, which no longer exists.");
+});

@@ -14,6 +14,8 @@ interface Place {
 export interface InputEnds extends Mark {
   /** The high watermarks, since committed records can lie behind a transaction that is still open. */
   readonly ends: readonly (Place & { readonly stableOffset?: number | undefined })[];
+  /** The topics of assigned partitions that no longer exist. Missing if there are none. */
+  readonly deletedTopics?: readonly string[];
 }
 
 const keyOf = ({ partition, topic }: Place): string => topicPartitionKey(topic, partition);
@@ -43,6 +45,10 @@ export class InputProgress {
     const assigned = new Set(mark.ends.map(keyOf));
     // The reader can never pass a mark with a partition that it has lost.
     this.#pending.take(({ ends }) => ends.some((end) => !assigned.has(keyOf(end))));
+    if (mark.deletedTopics !== undefined) {
+      this.#evidence.waitReason = `It reads ${mark.deletedTopics.join(", ")}, which no longer exists.`;
+      return;
+    }
     this.#pending.add(mark);
     const oldest = this.#pending.oldest!;
     const distanceTo = distanceFrom(positions);
