@@ -1,5 +1,6 @@
 // Copies records to the partitions of their keys. Each transaction also stores how far the copy has got.
 import type { Admin, ClientOptions, Producer, ProducerRecord, RecordMetadata } from "@blumfeld/client";
+import { assert } from "@blumfeld/core/base";
 import { OperationFailure } from "../base/failure.ts";
 import { type Entries, journalName, journalRecords, type Progress } from "./journal.ts";
 import { fits, partitioners } from "./partitioners.ts";
@@ -19,6 +20,9 @@ export interface CopyContext {
   readonly acceptsMisplaced: boolean;
   onCommit(progress: Progress): void;
 }
+
+const isAtOrAfter = (later: Offsets, earlier: Offsets): boolean =>
+  later.every((offset, partition) => offset >= earlier[partition]!);
 
 export function startOverStep(target: string): string {
   return `choose another target, or delete the topics ${target} and ${journalName(target)} to start over`;
@@ -121,9 +125,13 @@ export class Copier {
     isShared: boolean,
   ): Promise<void> {
     const { entries, onCommit, producer, target } = this.context;
+    const before = this.progress;
+    assert(read.source.length === before.source.length, "the progress has an offset for each source partition");
+    assert(isAtOrAfter(read.source, before.source), "the copy never goes back in its source");
     entries.progress = await producer.transaction(async (transaction) => {
       const written = await transaction.send(records);
       const ends = isShared ? this.progress.target : await this.#endsAfter(written);
+      assert(isAtOrAfter(ends, before.target), "the copy never goes back in its target");
       const progress = { ...read, target: ends, recordCount: this.progress.recordCount + records.length };
       await transaction.send(journalRecords(target.name, { progress }));
       return progress;

@@ -10,7 +10,7 @@
 //
 // The sync between 3 and 4 is needed if there are several old segments: without it, a crash could leave the cleaned segment under its final name beside an old
 // one with the same offsets. It is also needed if the cleaned segment is empty, because that one has no indexes that would replace the old ones.
-import { DiskError } from "../../base/index.ts";
+import { assert, DiskError } from "../../base/index.ts";
 import { fileSuffix } from "../files/file-names.ts";
 import type { LogState } from "../log-state.ts";
 import type { Segment } from "../segment/segment.ts";
@@ -47,6 +47,9 @@ export async function swapSegments(
 /** Like `swapSegments`, for one segment, and without letting other work run in between. */
 export function swapSegmentNow(state: LogState, replacement: Segment, original: Segment): void {
   const { disk } = state.environment;
+  // With the index -1, the last segment would be replaced.
+  assert(state.segments.includes(original), "only a segment of the log is replaced");
+  assert(replacement.baseOffset === original.baseOffset, "a repaired segment begins where the damaged one did");
   try {
     replacement.changeSuffix(fileSuffix.swap);
     disk.syncDirectory(state.folder);

@@ -1,7 +1,7 @@
 // Writes and deletes the chains of one job. Its record changes in one transaction with the last chunks, so a copy of
 // the topics that has only whole transactions always has a whole state.
 import { createHash } from "node:crypto";
-import { type Clock, type Logger, mebibyte, type Random, type Timers } from "@blumfeld/core/base";
+import { assert, type Clock, type Logger, mebibyte, type Random, type Timers } from "@blumfeld/core/base";
 import type { ChunkFiles } from "./chunk-files.ts";
 import { type Chain, type Change, chunkName, type GroupRecords, type JobRecord, type Milestone } from "./records.ts";
 
@@ -66,6 +66,7 @@ export class JobChains {
     others: readonly Change[],
   ): Promise<void> {
     const before: JobRecord = this.#records.get("job", this.#id) ?? { ...facts, chain: null, unused: [] };
+    assert(start.count === 0 || start.id === before.chain?.id, "only the job's current chain is continued");
     const waiting: Change[] = [];
     let chain = start;
     let recordedBytes = start.bytes;
@@ -120,6 +121,8 @@ export class JobChains {
 
   async #deleteReplaced(record: JobRecord, current: Chain): Promise<void> {
     const firstKept = Math.min(current.number - this.#parts.replacedChainsMax, record.milestones![0]!.number);
+    assert(firstKept <= current.number, "the files of the current chain stay");
+    assert(!record.unused.some(({ id }) => id === current.id), "the current chain is not among the unused ones");
     // The checkpoint waits for this, so a backlog is spread over several chains.
     const countMax = slackChunks + 2 * (record.unused.at(-1)?.count ?? 0);
     for (const place of this.#ownPlaces(record)) await this.#deleteFiles(place, firstKept, countMax);

@@ -11,7 +11,7 @@
 // complete, and its last file is a *checkpoint*. The *place* is the backup's folder or bucket. A *problem* is a warning
 // that lasts as long as its cause, and a *notice* reports a loss and stays until it is dismissed.
 import type { ClientOptions } from "@blumfeld/client";
-import { housekeepingMs, type Logger, type Random, rareBranch, sleep } from "@blumfeld/core/base";
+import { assert, housekeepingMs, type Logger, type Random, rareBranch, sleep } from "@blumfeld/core/base";
 import { systemRandom } from "@blumfeld/host/process";
 import type { FileSource } from "@blumfeld/iceberg/format";
 import {
@@ -442,6 +442,7 @@ export class Backup {
     const oldestNeeded = [...this.#firstCheckpoints].findLast(([, ms]) => ms !== null && ms < horizonMs)?.[0] ?? 0;
     try {
       for (const generation of [...this.#firstCheckpoints.keys()].filter((one) => one < oldestNeeded)) {
+        assert(this.#firstCheckpoints.get(oldestNeeded) != null, "a complete generation stays when an older one goes");
         await removeGeneration(this.#options.store, generation);
         this.#firstCheckpoints.delete(generation);
       }

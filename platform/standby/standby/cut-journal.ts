@@ -4,7 +4,7 @@
 // An entry is the length of its header, the header as JSON, and the slices' bytes. It is divided into records with the
 // key `ID COUNT`, and is valid once all of them are there.
 import { Consumer, Producer } from "@blumfeld/client";
-import { mebibyte, randomUuid } from "@blumfeld/core/base";
+import { assert, mebibyte, randomUuid } from "@blumfeld/core/base";
 import { crc32c, standbyJournalPrefix } from "@blumfeld/core/model";
 import { systemRandom } from "@blumfeld/host/process";
 import { possibleReplicas } from "@blumfeld/service/topic-table";
@@ -54,6 +54,7 @@ function decode(bytes: Buffer): JournalEntry {
     end += slice.bytes;
     return { ...slice, bytes: bytes.subarray(end - slice.bytes, end) };
   });
+  assert(end === bytes.length, "a journal's entry ends with its last slice");
   return { ...header, slices };
 }
 
@@ -91,6 +92,8 @@ export class CutJournal {
   }
 
   async deleteBefore(beforeOffset: number): Promise<void> {
+    // The offset -1 would delete the whole journal.
+    assert(beforeOffset >= 0, "the journal is deleted only up to an entry");
     throwFirst(await this.#target.admin.deleteRecords([{ topic: this.#topic, partition: 0, beforeOffset }]));
   }
 
