@@ -23,6 +23,8 @@ export function textsOf(settings: Settings<ConnectSettings>): Config {
     if (text !== null) config[name] = text;
   }
   for (const [name, value] of settings.unknown) config[name] = value;
+  // Only a user's own "disabled" keeps new sources from being exactly once.
+  if (!settings.isGiven("exactly.once.source.support")) delete config["exactly.once.source.support"];
   return config;
 }
 

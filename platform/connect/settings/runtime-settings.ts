@@ -41,7 +41,7 @@ export const runtimeSettings = defineServiceSettings({
   ),
   "exactly.once.source.support": setting(
     string("disabled", high, oneOfAnyCase("DISABLED", "ENABLED", "PREPARING")),
-    "Whether sources write their records and offsets in transactions. Go through preparing on all workers before you enable it on one.",
+    "Whether all sources write their records and offsets in transactions. If this is not set, new sources do so where they can. Go through preparing on all workers before you enable it on one.",
   ),
   "connector.client.config.override.policy": setting(
     string("All", medium, oneOfAnyCase("All", "None", "Principal")),

@@ -29,7 +29,7 @@ const ignoresRepeats = (table: ConnectedTable): boolean =>
 export class JobGuarantee {
   /** Whether the Kafka tables without a guarantee are written in transactions. */
   hasDefaultTransaction = false;
-  /** Undefined before the first run. */
+  /** Undefined before the first run, and for a data stream. */
   guarantee: Guarantee | undefined;
   readonly #jobId: string;
   readonly #host: ConnectorHost;
@@ -51,7 +51,10 @@ export class JobGuarantee {
       this.guarantee = atLeastOnce();
       return;
     }
-    const sinks = job.plan.createJob(inspectingHost).sinks.map(({ table }) => table);
+    const planned = job.plan.createJob(inspectingHost).sinks;
+    // The sinks of a data stream have no connector, and only their program knows their guarantee.
+    if (planned.some(({ open }) => open !== undefined)) return;
+    const sinks = planned.map(({ table }) => table);
     const optionsOf = (table: ConnectedTable) => this.#connectors.of(table).kafkaOptions?.(this.#secrets.note(table));
     const kafkaTables = sinks.flatMap((table) => (table && optionsOf(table)) ?? []);
     const shared = kafkaTables.filter(({ delivery }) => delivery === null || delivery === "exactly-once");

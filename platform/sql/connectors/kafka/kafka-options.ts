@@ -122,7 +122,7 @@ function keyFieldsOf(options: TableOptions, table: ConnectedTable, isUpsert: boo
 
 function deliveryOf(options: TableOptions, isUpsert: boolean): Delivery | null {
   const deliveries = ["at-least-once", "exactly-once", "none"] as const;
-  const older = isUpsert ? "at-least-once" : options.choice("sink.semantic", deliveries, "at-least-once");
+  const older = isUpsert ? "exactly-once" : options.choice("sink.semantic", deliveries, "exactly-once");
   const delivery = options.choice("sink.delivery-guarantee", deliveries, older);
   const names = isUpsert ? ["sink.delivery-guarantee"] : ["sink.delivery-guarantee", "sink.semantic"];
   return names.some((name) => options.text(name) !== null) ? delivery : null;
