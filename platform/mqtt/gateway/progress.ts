@@ -48,6 +48,12 @@ export class Progress {
       if (positions !== null && (positions[place] ?? 0) > offset) positions[place] = offset;
     };
     lower(this.#written);
+    const sessionCount = [...sessions.values()].filter(({ positions }) => (positions?.[place] ?? 0) > offset).length;
+    if (sessionCount > 0)
+      this.#gateway.ports.logger.warn(
+        { ...this.#gateway.places.all[place], offset, sessionCount },
+        "sessions have received messages that their topic no longer has, as after a forced switch or a restore, and continue with its next message",
+      );
     for (const session of sessions.values()) {
       lower(session.positions);
       lower(session.ahead);
