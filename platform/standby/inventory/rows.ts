@@ -137,11 +137,11 @@ export const inventory: readonly InventoryRow[] = [
   },
   {
     data: "connectors, their owners, offsets, statuses and [notices](notices.md)",
-    where: "`connect-configs`, `connect-offsets`, `connect-status`",
+    where: "`connect-configs`, `connect-offsets`, `connect-status`, `NAME-blumfeld-offsets`",
     format: "Kafka Connect's; its workers skip the keys that begin with `blumfeld-`",
     fate: "copied",
     how: asTopics,
-    topics: ["connect-configs", "connect-offsets", "connect-status"],
+    topics: ["connect-configs", "connect-offsets", "connect-status", "*-blumfeld-offsets"],
   },
   {
     data: "the positions of `blum mirror`",
@@ -257,12 +257,19 @@ export const inventory: readonly InventoryRow[] = [
     files: ["DATA-secure/broker.pem"],
   },
   {
-    data: "[reserved space](durability.md#full-disks), locks and the services' last ports and paths",
+    data: "[reserved space](durability.md#full-disks), locks, the directory's last path, and the services' last ports and paths",
     where: "`disk-reserve` and others in a data directory, `DATA-services`",
     format: "Blumfeld's; Apache Kafka ignores them",
     fate: "rebuilt",
     how: "at each start",
-    files: ["DATA/disk-reserve", "DATA*.lock", "DATA*/.gitignore", "DATA-services/*/*.port", "DATA-services/*/paths"],
+    files: [
+      "DATA/disk-reserve",
+      "DATA/cluster-path",
+      "DATA*.lock",
+      "DATA*/.gitignore",
+      "DATA-services/*/*.port",
+      "DATA-services/*/paths",
+    ],
   },
   {
     data: "delegation tokens and their key",
