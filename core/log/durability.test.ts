@@ -220,6 +220,36 @@ describe("group commit", () => {
   });
 });
 
+describe("records that require a sync", () => {
+  async function withDurableBatch(options = {}) {
+    const disk = new FaultyDisk();
+    const log = (await open(disk, options)).getOrCreate(place(0), { topicId: null });
+    append(log);
+    append(log);
+    log.requireSync(3 as Offset);
+    append(log);
+    log.writePending();
+    return { disk, log };
+  }
+
+  test("hold back themselves and later records until the device has them", async () => {
+    const { disk, log } = await withDurableBatch();
+    log.requireSync(6 as Offset);
+    expect([log.writtenEndOffset, log.awaitsCommit]).toEqual([3, true]);
+    await log.commitAsync();
+    append(log);
+    log.writePending();
+    expect([log.writtenEndOffset, log.awaitsCommit]).toEqual([12, false]);
+    disk.crash({ writes: "all", names: "all" });
+    expect((await open(disk)).log(place(0))!.logEndOffset).toBe(9);
+  });
+
+  test("do not wait if the broker's setting is off", async () => {
+    const { log } = await withDurableBatch({ syncsOnlyReplica: false });
+    expect([log.writtenEndOffset, log.awaitsCommit]).toEqual([9, false]);
+  });
+});
+
 describe("preallocate", () => {
   test("gives the segment that is written to its full length, and takes back what is left at a roll and a stop", async () => {
     const disk = new FaultyDisk();

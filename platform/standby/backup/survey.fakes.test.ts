@@ -1,3 +1,4 @@
+import { replacedPrefix } from "@blumfeld/core/model";
 import { ApiKey } from "@blumfeld/core/protocol";
 import { expect, test, vi } from "vitest";
 import { problemLines, someTopics } from "../inventory/test-support/steps.ts";
@@ -75,5 +76,16 @@ test(
     expect(request).toHaveBeenCalledTimes(6);
     request.mockRejectedValue(new Error("broken"));
     await expect(steadyProducersDuring(source, work)).rejects.toThrow("broken");
+  }),
+);
+
+test(
+  "a survey reports the topics that a switch has replaced",
+  withFakes(async ({ source }) => {
+    source.add("a", { configs: { "blumfeld.follows": `${replacedPrefix}west` } });
+    source.add("b");
+    const { problems } = await surveyOf(source, { withKeys: false, ...someTopics("a", "b") });
+    const text = expect.stringContaining("The cluster west has taken a over");
+    expect(problems).toMatchObject([{ subject: "replaced", kind: "missing", text }]);
   }),
 );

@@ -23,6 +23,8 @@ export async function runPowerLosses(options: {
   readonly losses: number;
   readonly seed: number;
   readonly isGroupCommit: boolean;
+  /** Whether the producers ask that their records survive a power cut. */
+  readonly isDurable?: boolean;
 }): Promise<PowerLossReport> {
   const random = seededRandom(options.seed);
   let syncs = 0;
@@ -48,7 +50,7 @@ export async function runPowerLosses(options: {
     acknowledged.clear();
     const isLast = life === options.losses;
     disk.stopAfter(isLast ? 0 : 20 + random.below(400));
-    const produced = isLast ? 0 : produce(fixture, life, acknowledged);
+    const produced = isLast ? 0 : produce(fixture, life, acknowledged, options.isDurable === true);
     while (!disk.hasStopped) await delay(1);
     // After the simulated power loss, all file operations of this broker fail. It is stopped only to close its sockets, so its errors are ignored.
     await fixture.stop().catch(() => {});
@@ -68,7 +70,12 @@ function startOn(disk: Disk, isGroupCommit: boolean): Promise<BrokerFixture> {
 }
 
 /** Sends records on several connections, one after another on each, until the broker fails. Returns how many were acknowledged. */
-async function produce(fixture: BrokerFixture, life: number, acknowledged: Map<number, string>): Promise<number> {
+async function produce(
+  fixture: BrokerFixture,
+  life: number,
+  acknowledged: Map<number, string>,
+  isDurable: boolean,
+): Promise<number> {
   let count = 0;
   const one = async (producer: number): Promise<void> => {
     const client = await fixture.client();
@@ -78,6 +85,7 @@ async function produce(fixture: BrokerFixture, life: number, acknowledged: Map<n
       builder.append(1_700_000_000_000, `key ${producer}`, value);
       const answer = await client.ask(ApiKey.Produce, 9, {
         acks: -1,
+        isDurable,
         timeoutMs: 1000,
         topicData: [{ name: "t", partitionData: [{ index: 0, records: builder.build() }] }],
       });

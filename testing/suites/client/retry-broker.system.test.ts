@@ -146,6 +146,13 @@ test("dead letters are replayed once, to where they came from, without the marks
   expect(await replayDeadLetters(options)).toEqual({ sent: 0, skipped: 0 });
   await work("again", retry, handle, () => handled.length === 4);
   expect(handled).toEqual(["0", "2", "1", "3"]);
+
+  // After nine days, a missing position has expired. Before, a user has deleted it in order to send the letters again.
+  const nineDaysOn = { wallMs: () => Date.now() + 9 * 86_400_000, monotonicMs: () => performance.now() };
+  await admin.deleteGroups(["again.dead.replay"]);
+  expect(await replayDeadLetters(options)).toEqual({ sent: 2, skipped: 0 });
+  await admin.deleteGroups(["again.dead.replay"]);
+  expect(await replayDeadLetters({ ...options, ports: { clock: nineDaysOn } })).toEqual({ sent: 0, skipped: 0 });
 });
 
 test("what a producer writes of failures is not believed: no wait, no attempt less, no other topic", {

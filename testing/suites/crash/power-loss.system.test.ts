@@ -13,3 +13,9 @@ test("without it the same losses cost acknowledged records, as in Kafka with one
   const { lost } = await runPowerLosses({ losses: 12, seed: 5, isGroupCommit: false });
   expect(lost.length).toBeGreaterThan(0);
 });
+
+test("the only replica keeps the records of durable producers without group commit", async () => {
+  const { acknowledged, lost } = await runPowerLosses({ losses: 12, seed: 5, isGroupCommit: false, isDurable: true });
+  expect(lost).toEqual([]);
+  expect(acknowledged).toBeGreaterThan(100);
+});

@@ -193,7 +193,8 @@ test("processed records of repartition topics are deleted", async () => {
   await using consumer = new Consumer({ bootstrapServers });
   const partition = { topic: "sentences-counts-repartition", partition: 0 };
   const beginning = async () => (await consumer.beginningOffsets([partition]))[0]!.offset;
-  await expect.poll(beginning, { timeout: 20_000 }).toBe(3);
+  // The fourth offset is the marker of the transaction.
+  await expect.poll(beginning, { timeout: 20_000 }).toBe(4);
   await app.close();
 });
 

@@ -74,7 +74,7 @@ async function counting(name: string, options: Partial<KafkaStreamsOptions> = {}
 }
 
 test("after commits that are refused with STALE_MEMBER_EPOCH, the tasks go on from their last one", async () => {
-  const { add, app, close, countIs, counts, read } = await counting("stale");
+  const { add, app, close, countIs, counts, read } = await counting("stale", { processingGuarantee: "at_least_once" });
   await app.start();
   await add();
   await countIs("1");

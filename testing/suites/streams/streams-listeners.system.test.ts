@@ -23,7 +23,9 @@ test("a listener is told how tables are restored, and an error in it ends nothin
       .stores("towns")
       .reduce((sum, store) => sum + [...(store as unknown as { all(): Iterable<unknown> }).all()].length, 0);
 
-  const first = world.newApp(topology, { applicationId: "atlas" });
+  // Without transactions, the changelog's offsets are those of its records.
+  const options = { applicationId: "atlas", processingGuarantee: "at_least_once" } as const;
+  const first = world.newApp(topology, options);
   await first.start();
   await until(() => first.state === "running" && sizeOf(first) === 3);
   await first.close();
@@ -41,7 +43,7 @@ test("a listener is told how tables are restored, and an error in it ends nothin
       throw new Error("an error of the listener");
     },
   };
-  await using second = world.newApp(topology, { applicationId: "atlas" });
+  await using second = world.newApp(topology, options);
   second.setGlobalStateRestoreListener(listener);
   await second.start();
   expect(() => second.setGlobalStateRestoreListener(null)).toThrow("was already started");

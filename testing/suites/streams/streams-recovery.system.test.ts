@@ -57,7 +57,10 @@ test("a join goes on after a refused commit, although its table gets no new reco
   const producer = cluster.producer();
   await producer.send({ topic: "prices", key: "tea", value: "3", timestamp: 1 });
   // With such short fetches, none is in flight when the task begins again. So the consumer asks for the table's partition in the same fetch session as before.
-  await using app = newApp(builder.build(), "quiet-table", { clients: { mainConsumer: { fetchWaitMsMax: 1 } } });
+  await using app = newApp(builder.build(), "quiet-table", {
+    processingGuarantee: "at_least_once",
+    clients: { mainConsumer: { fetchWaitMsMax: 1 } },
+  });
   await app.start();
   await expect.poll(() => committedOffset("quiet-table", "prices"), patiently).toBe(1);
   cluster.fault.error({ api: "OffsetCommit", error: "STALE_MEMBER_EPOCH" });

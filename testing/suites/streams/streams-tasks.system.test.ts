@@ -38,6 +38,9 @@ function counting(input: string, output: string): Topology {
   return builder.build();
 }
 
+/** For the tests that name a changelog's offsets, which transactions would shift. */
+const withoutMarkers = { processingGuarantee: "at_least_once" } as const;
+
 test("a task that waits for its state does not stop the others", { timeout }, async () => {
   await world.createTopics({ waiting: 2, waited: 1 });
   const topology = counting("waiting", "waited");
@@ -71,7 +74,7 @@ test("a standby task has the state when its instance takes over", async () => {
   const replicas = { name: "streams.num.standby.replicas", operation: "set", value: "1" } as const;
   await world.admin.alterConfigs([{ type: "group", name: "copied", changes: [replicas] }]);
   const topology = counting("copied", "copies");
-  const newApp = (folder: string) => world.newApp(topology, { applicationId: "copied" }, folder);
+  const newApp = (folder: string) => world.newApp(topology, { applicationId: "copied", ...withoutMarkers }, folder);
   await using producer = new Producer({ bootstrapServers: world.bootstrapServers });
   const instances = [newApp("copied-1"), newApp("copied-2")];
   const events: unknown[][][] = [[], []];
@@ -132,7 +135,7 @@ test("state that is older than the deletions in its changelog is built again", {
     .toStream()
     .to("seen-again", text);
   const topology = builder.build();
-  const newApp = () => world.newApp(topology, { applicationId: "old-state" });
+  const newApp = () => world.newApp(topology, { applicationId: "old-state", ...withoutMarkers });
   const keys = (app: ReturnType<typeof newApp>) =>
     app.stores("seen").flatMap((store) => [...(store as KeyValueStore<string, string>).all()].map(({ key }) => key));
   await using producer = new Producer({ bootstrapServers: world.bootstrapServers });

@@ -1,0 +1,31 @@
+// Tells a copy of a data directory from one that was moved.
+import { cpSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { originalOf } from "./copied-folder.ts";
+
+function started() {
+  const root = mkdtempSync(join(tmpdir(), "blumfeld-copied-"));
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  const first = join(root, "first");
+  mkdirSync(first);
+  writeFileSync(join(first, "cluster-path"), `id\n${first}`);
+  return { first, second: join(root, "second") };
+}
+
+test("a copy names its original, as long as that has the same cluster", () => {
+  const { first, second } = started();
+  cpSync(first, second, { recursive: true });
+  expect([originalOf(first, "id"), originalOf(second, "id"), originalOf(second, "other")]).toEqual([null, first, null]);
+  writeFileSync(join(first, "cluster-path"), `other\n${first}`);
+  expect(originalOf(second, "id")).toBeNull();
+});
+
+test("a folder that was moved is no copy, also with a link at its former path", () => {
+  const { first, second } = started();
+  renameSync(first, second);
+  expect(originalOf(second, "id")).toBeNull();
+  symlinkSync(second, first, "junction");
+  expect(originalOf(second, "id")).toBeNull();
+});
