@@ -219,6 +219,25 @@ describe("a Kafka table", () => {
     await running.close();
   });
 
+  test("keeps a window open while its producer pauses, unless it asks for 'idle-advance'", async () => {
+    await fill("pausing", [{ value: "a", timestamp: 1000 }]);
+    const counting = (more: string) =>
+      start(
+        {},
+        `CREATE TABLE t (v STRING, ts TIMESTAMP_LTZ(3) METADATA FROM 'timestamp', WATERMARK FOR ts AS ts)
+          WITH (${kafka()}, 'topic' = 'pausing', 'format' = 'raw', 'scan.startup.mode' = 'earliest-offset',
+            'scan.watermark.idle-timeout' = '50 ms' ${more})`,
+        `SELECT CAST(COUNT(*) AS INT) FROM TUMBLE(TABLE t, DESCRIPTOR(ts), INTERVAL '1' SECOND)
+          GROUP BY window_start, window_end`,
+      );
+    const waiting = await counting("");
+    const advancing = await counting(", 'scan.watermark.idle-advance' = 'true'");
+    expect(await firstRows(advancing, 1)).toEqual([[1]]);
+    await producer.send([1500, 5000].map((timestamp) => ({ topic: "pausing", value: "b", timestamp })));
+    expect(await firstRows(waiting, 1)).toEqual([[2]]);
+    await Promise.all([waiting.close(), advancing.close()]);
+  });
+
   test("does not let an older upsert from another partition replace a key's row", async () => {
     await fill("moved", [{ partition: 1, key: "a", value: "new", timestamp: 2000 }], 2);
     const table = `CREATE TABLE t (k STRING, v STRING, PRIMARY KEY (k) NOT ENFORCED) WITH (${kafka("upsert-kafka")},
