@@ -3,7 +3,7 @@
 import type { Owner } from "@blumfeld/service";
 import type { Config } from "../api/connector.ts";
 import type { TargetState } from "../runtime/runtime.ts";
-import type { SourceDefault } from "../settings/source-default.ts";
+import { runningConfigOf, type SourceDefault } from "../settings/source-default.ts";
 import type { ConfigRecord, RestartRequest } from "../topics/config-records.ts";
 import type { ClusterConfig, ConnectorEntry } from "./cluster-config.ts";
 
@@ -103,14 +103,14 @@ export function setTaskConfigs(
   configOffset: number | null = null,
 ): ConfigRecord[] {
   const entry = existing(state, connector);
-  const { config, configOfTasks, isInconsistent, owner, target, taskConfigs: before } = entry;
+  const { configOfTasks, isInconsistent, owner, target, taskConfigs: before } = entry;
   if (target === "STOPPED") return [];
   // An earlier configuration may have had another owner, whose secrets are in these tasks.
   if (owner !== null && configOffset !== null && configOffset !== entry.configOffset) return [];
   const isSame =
     !isInconsistent &&
     configOfTasks !== null &&
-    isEqual(config, configOfTasks) &&
+    isEqual(runningConfigOf(entry), configOfTasks) &&
     before.length === taskConfigs.length &&
     before.every((task, at) => isEqual(task, taskConfigs[at]!));
   if (isSame) return [];

@@ -8,7 +8,7 @@
 import type { Owner } from "@blumfeld/service";
 import type { Config } from "../api/connector.ts";
 import type { TargetState } from "../runtime/runtime.ts";
-import type { StoredConfig } from "../settings/source-default.ts";
+import { runningConfigOf, type StoredConfig } from "../settings/source-default.ts";
 import type { ConfigRecord, RestartRequest, SessionKey } from "../topics/config-records.ts";
 import { connectorItem, taskItem, type WorkItem } from "./work.ts";
 
@@ -165,7 +165,7 @@ export class ClusterConfig {
       ...entry,
       taskConfigs: isInconsistent ? [] : (taskConfigs as Config[]),
       tasksOffset: offset,
-      configOfTasks: isInconsistent ? null : entry.config,
+      configOfTasks: isInconsistent ? null : runningConfigOf(entry),
       isInconsistent,
     });
   }

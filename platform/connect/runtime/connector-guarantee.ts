@@ -12,7 +12,12 @@ export function connectorGuarantee(
   worker: Config,
 ): Guarantee {
   const config = runningConfigOf(stored);
-  if (connector.kind === "sink") return connector.ignoresRepeats?.(config) === true ? exactlyOnce : atLeastOnce();
+  if (connector.kind === "sink") {
+    const isolation = config["consumer.override.isolation.level"] ?? worker["consumer.isolation.level"];
+    // The aborted records of an earlier step are stored beside their repeats.
+    const readsAborted = isolation?.trim().toLowerCase() === "read_uncommitted";
+    return connector.ignoresRepeats?.(config) === true && !readsAborted ? exactlyOnce : atLeastOnce();
+  }
   const outcome = parseSettings(connector.settings, new Map(Object.entries(config)));
   // A placeholder in a setting that is no string cannot be parsed before it is replaced.
   const isAble = outcome.ok

@@ -258,10 +258,10 @@ export class Changes {
         : replaced.startOffsets;
     const readsCommitted = replaced === undefined || replaced.readsCommitted;
     const transactionalId = `${applicationIdOf(serviceId, query.id)}-${clientId}-1`;
-    const transactionObstacle =
-      replaced === undefined
-        ? await (await user.admin()).transactionObstacle(transactionalId)
-        : replaced.transactionObstacle;
+    const isOfEarlierRelease = replaced !== undefined && replaced.transactionObstacle === undefined;
+    const transactionObstacle = isOfEarlierRelease
+      ? undefined
+      : await (await user.admin()).transactionObstacle(transactionalId);
     const owner = (await context.owners.of(user)) ?? undefined;
     return { ...signed, query: { ...command.query, owner, startOffsets, readsCommitted, transactionObstacle } };
   }

@@ -184,8 +184,10 @@ export interface SinkHost extends ConnectorHost {
   readonly onUncommitted?: (() => void) | undefined;
   /** Call this for a row that a crash would add a second time, although the table has not asked for at-least-once. */
   readonly onRepeatable?: (() => void) | undefined;
-  /** Whether a Kafka table that names no guarantee is written in the job's transaction. Default: false. */
-  readonly hasDefaultTransaction?: boolean | undefined;
+  /** Set if a Kafka table that names no guarantee is written in the job's transaction. */
+  readonly defaultTransaction?: DefaultTransaction | null | undefined;
+  /** Whether the job can take no checkpoint at present, as during a database's snapshot. */
+  readonly isIndivisible?: (() => boolean) | undefined;
   /** Returns the object that the job's sinks share under this name, such as the writer of a Kafka transaction. The first call creates it. */
   shared<Shared>(name: string, create: () => Shared): Shared;
 }
@@ -307,6 +309,8 @@ export interface Sink extends RowInput {
  * of a commit, the job can ask the system which checkpoint was committed last. All sinks of a job that write to one system share one transaction.
  */
 export interface SinkTransaction {
+  /** True if it has no rows, so that a checkpoint needs no commit. Default: false. */
+  readonly isEmpty?: boolean;
   /**
    * Ends the transaction that an earlier run of the job may have left open. Returns the number of the last checkpoint that was committed; null if there is
    * none.
@@ -318,6 +322,13 @@ export interface SinkTransaction {
   receipt?(): string;
   /** Asked about an interrupted commit if `open` has found no number. Null: the checkpoint was stored without a receipt. */
   wasCommitted?(receipt: string | null): Promise<boolean>;
+}
+
+export interface DefaultTransaction {
+  /** The end of its transactional id. */
+  readonly key: string;
+  /** Whether another table of the transaction has asked for exactly once. */
+  readonly isAskedFor: boolean;
 }
 
 export interface LookUp {

@@ -33,6 +33,7 @@ const kinds = {
   receipt: 13,
   defaults: 14,
   transactionCheck: 15,
+  committedNumber: 16,
 } as const;
 
 /** The releases that have changed the defaults of jobs. A job stores how many of them it follows. */
@@ -41,6 +42,8 @@ const defaultReleases = ["0.5", "0.6"] as const;
 /** What the cluster has said about a job's default transaction. A savepoint may carry it to a job with another id. */
 interface TransactionCheck {
   readonly jobId: string;
+  /** The end of the transactional id. */
+  readonly key: string;
   readonly obstacle: string | null;
 }
 
@@ -206,6 +209,17 @@ export class Checkpoints {
 
   set transactionCheck(check: TransactionCheck) {
     this.#store.write([{ key: keyOf(kinds.transactionCheck), value: Buffer.from(JSON.stringify(check)) }]);
+  }
+
+  /** The last checkpoint that was committed in a transaction. Later ones had no rows, and needed none. */
+  get committedNumber(): number {
+    return this.#store.get(keyOf(kinds.committedNumber))?.readUIntBE(0, 6) ?? this.last;
+  }
+
+  set committedNumber(number: number) {
+    const value = Buffer.alloc(6);
+    value.writeUIntBE(number, 0, 6);
+    this.#store.write([{ key: keyOf(kinds.committedNumber), value }]);
   }
 
   /** What the sinks' transaction has said about the rows of the held checkpoint. */

@@ -1,6 +1,6 @@
 // Decides whether a job writes the Kafka tables that name no guarantee in transactions, and says which guarantee results.
 import { atLeastOnce, exactlyOnce, type Guarantee } from "@blumfeld/core/freshness";
-import type { ConnectedTable, ConnectorHost } from "../connectors/connector.ts";
+import type { ConnectedTable, ConnectorHost, DefaultTransaction } from "../connectors/connector.ts";
 import type { Connectors } from "../connectors/index.ts";
 import type { KafkaTableOptions } from "../connectors/kafka/kafka-options.ts";
 import { clusterObstacle, optionAgainstTransaction } from "../connectors/kafka/transaction-obstacle.ts";
@@ -26,9 +26,15 @@ const ignoresRepeats = (table: ConnectedTable): boolean =>
   connectorOf(table) === "blackhole" ||
   (table.primaryKey.length > 0 && connectorOf(table) !== "print");
 
+/** Such a table has the aborted records of an earlier step beside their repeats. */
+function readsUncommitted(table: ConnectedTable, isDefault: boolean): boolean {
+  const level = table.table.options.get("properties.isolation.level")?.trim().toLowerCase();
+  return connectorOf(table).endsWith("kafka") && (level === undefined ? isDefault : level === "read_uncommitted");
+}
+
 export class JobGuarantee {
-  /** Whether the Kafka tables without a guarantee are written in transactions. */
-  hasDefaultTransaction = false;
+  /** Null if the Kafka tables without a guarantee are written without transactions. */
+  defaultTransaction: DefaultTransaction | null = null;
   /** Undefined before the first run, and for a data stream. */
   guarantee: Guarantee | undefined;
   readonly #jobId: string;
@@ -51,7 +57,7 @@ export class JobGuarantee {
       this.guarantee = atLeastOnce();
       return;
     }
-    const planned = job.plan.createJob(inspectingHost).sinks;
+    const { sinks: planned, sources } = job.plan.createJob(inspectingHost);
     // The sinks of a data stream have no connector, and only their program knows their guarantee.
     if (planned.some(({ open }) => open !== undefined)) return;
     const sinks = planned.map(({ table }) => table);
@@ -59,13 +65,18 @@ export class JobGuarantee {
     const kafkaTables = sinks.flatMap((table) => (table && optionsOf(table)) ?? []);
     const shared = kafkaTables.filter(({ delivery }) => delivery === null || delivery === "exactly-once");
     const hasDefault = shared.some(({ delivery }) => delivery === null);
-    const obstacle = hasDefault ? await this.#obstacle(job, new Checkpoints(store.state), shared, signal) : null;
-    this.hasDefaultTransaction = hasDefault && obstacle === null;
+    const checkpoints = new Checkpoints(store.state);
+    const obstacle = hasDefault ? await this.#obstacle(job, checkpoints, shared, signal) : null;
+    const key = checkpoints.transactionCheck?.key ?? this.#jobId;
+    const isAskedFor = shared.some(({ delivery }) => delivery !== null);
+    this.defaultTransaction = hasDefault && obstacle === null ? { key, isAskedFor } : null;
+    const readsAborted = sources.some(({ table }) => readsUncommitted(table, checkpoints.hasOldDefaults));
     const othersIgnoreRepeats = sinks.every(
       (table) => table !== null && (optionsOf(table) !== undefined || ignoresRepeats(table)),
     );
     if (obstacle !== null) this.guarantee = atLeastOnce(`It is at least once, because ${obstacle}. ${change}`);
-    else this.guarantee = othersIgnoreRepeats && shared.length === kafkaTables.length ? exactlyOnce : atLeastOnce();
+    else if (readsAborted || !othersIgnoreRepeats || shared.length < kafkaTables.length) this.guarantee = atLeastOnce();
+    else this.guarantee = exactlyOnce;
   }
 
   async #obstacle(
@@ -84,8 +95,11 @@ export class JobGuarantee {
     // The response is kept, because a job must not give up its transaction while one may be open.
     const stored = checkpoints.transactionCheck;
     if (stored?.jobId === this.#jobId) return stored.obstacle;
-    const obstacle = await clusterObstacle(tables[0]!, this.#jobId, this.#host, signal);
-    checkpoints.transactionCheck = { jobId: this.#jobId, obstacle };
+    // Jobs that resume by their name have the same id in two programs, and must not fence each other.
+    const key = `${this.#jobId}-${Math.floor(this.#host.random() * 2 ** 32).toString(16)}`;
+    const obstacle = await clusterObstacle(tables[0]!, key, this.#host, signal);
+    checkpoints.transactionCheck = { jobId: this.#jobId, key, obstacle };
+    await checkpoints.flush();
     return obstacle;
   }
 }

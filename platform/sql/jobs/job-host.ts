@@ -133,7 +133,7 @@ export class JobHost {
       ...this.connector,
       jobName: shortName(writerName),
       jobId: id,
-      hasDefaultTransaction: this.delivery.hasDefaultTransaction,
+      defaultTransaction: this.delivery.defaultTransaction,
       number,
       shared<Shared>(key: string, create: () => Shared): Shared {
         if (!shared.has(key)) shared.set(key, create());

@@ -2,7 +2,6 @@
 
 import type { PositionGap } from "@blumfeld/client";
 import { type Clock, type Logger, sum } from "@blumfeld/core/base";
-import type { Guarantee } from "@blumfeld/core/freshness";
 import {
   CrashWatch,
   DropNotice,
@@ -19,6 +18,7 @@ import type { StateStore } from "@blumfeld/state";
 import type { ConnectedTable, ConnectorHost, TableStop } from "../connectors/connector.ts";
 import { positionText, type RecordPosition } from "../connectors/kafka/failed-record.ts";
 import { Checkpoints } from "./checkpoints.ts";
+import type { JobGuarantee } from "./job-guarantee.ts";
 import type { ReasonCount } from "./reason-counts.ts";
 
 export interface JobNoticesOptions {
@@ -63,11 +63,12 @@ export class JobNotices {
 
   readonly onGap = (gap: PositionGap): Promise<void> => this.#raiseGap(this.#boardOf(""), gap);
 
-  /** Returns the watch for a job that is at least once without its user's asking, when it has judged the last run. */
-  async watchCrashes(guarantee: Guarantee | undefined): Promise<CrashWatch | undefined> {
-    if (guarantee?.level !== "at-least-once" || guarantee.reason === undefined) return undefined;
+  /** Returns the watch for a job that may repeat rows without its user's asking, when it has judged the last run. */
+  async watchCrashes({ defaultTransaction, guarantee }: JobGuarantee): Promise<CrashWatch | undefined> {
+    const reason = guarantee?.level === "at-least-once" ? guarantee.reason : undefined;
+    if (reason === undefined && defaultTransaction === null) return undefined;
     const watch = new CrashWatch(this.#boardOf(""), this.#store.marksOf(owner), "job");
-    await watch.onStart(guarantee.reason);
+    await watch.onStart(reason ?? "It had committed a part of a snapshot that was too long for one transaction.");
     return watch;
   }
 

@@ -37,7 +37,7 @@ export interface JobRunOptions extends SubtaskOptions {
   readonly openSink: (
     sink: PlannedSink,
     number: number,
-    host: Pick<SinkHost, "checkpointEarly" | "onRepeatable" | "onUncommitted">,
+    host: Pick<SinkHost, "checkpointEarly" | "isIndivisible" | "onRepeatable" | "onUncommitted">,
   ) => Sink;
   readonly logger: Logger;
   /** The setting `execution.checkpointing.interval`. 0: the only checkpoint is the one at the end of the job. */
@@ -243,7 +243,8 @@ export class JobRun {
     const commitsSoon = this.#options.hasDefaultInterval === true && !hasFiles;
     const onUncommitted = commitsSoon ? () => this.#resultCheckpoints.onResults() : undefined;
     const onRepeatable = () => this.#options.crashWatch?.onResults();
-    const host = { onRepeatable, ...(this.#hasCheckpoints && { checkpointEarly, onUncommitted }) };
+    const isIndivisible = () => this.#own.undividedTable !== undefined;
+    const host = { isIndivisible, onRepeatable, ...(this.#hasCheckpoints && { checkpointEarly, onUncommitted }) };
     const leased = (sink: Sink): Sink => (mirrored === undefined ? sink : new LeasedSink(sink, mirrored.lease));
     await this.#sinks.open((sink, number) => leased(openSink(sink, number, host)), signal);
     for (const [split, position] of this.#checkpoints.positions()) this.#positions.set(split, position);

@@ -56,7 +56,8 @@ export class JobSinks {
     const committed = await unlessAborted(transaction.open(), signal);
     await this.#checkpoints.recover(committed ?? (await unlessAborted(this.#forgottenNumber(transaction), signal)));
     const { last } = this.#checkpoints;
-    if (committed !== null && committed !== last && last > 0)
+    const isOther = committed !== null && committed !== last && committed !== this.#checkpoints.committedNumber;
+    if (isOther && last > 0)
       this.#onNotice?.({
         subject: "other-moment",
         kind: "doubtful",
@@ -64,7 +65,8 @@ export class JobSinks {
       });
     // The Kafka cluster still has the checkpoint number of an earlier job with the same name. It is overwritten, because it could be taken for the number of a
     // checkpoint of this job.
-    if (committed !== null && committed !== last) await unlessAborted(transaction.commit(last), signal);
+    if (isOther) await unlessAborted(transaction.commit(last), signal);
+    if (isOther || committed === last) this.#checkpoints.committedNumber = last;
   }
 
   /** The number of the held checkpoint if it was committed, although the other system has no number any more. */
@@ -105,7 +107,7 @@ export class JobSinks {
   /** Stores the checkpoint, and makes the rows visible that the sinks have prepared for it. */
   async commit(checkpoint: Checkpoint): Promise<void> {
     const checkpoints = this.#checkpoints;
-    if (this.#transaction === null) {
+    if (this.#transaction === null || this.#transaction.isEmpty === true) {
       await checkpoints.save(checkpoint);
       await checkpoints.flush();
     } else {
@@ -114,6 +116,7 @@ export class JobSinks {
       await checkpoints.flush();
       await this.#transaction.commit(checkpoint.number);
       await checkpoints.settle(true);
+      checkpoints.committedNumber = checkpoint.number;
     }
     await Promise.all(this.#sinks.map((sink) => sink.commit()));
     // Nothing asks for room after the rows that timers cause.

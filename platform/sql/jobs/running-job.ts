@@ -408,7 +408,7 @@ export class RunningJob {
       const aliases = aliasesOf(this.#options, { ...this.#beginning, plan: this.#job.plan, host: this.#host, signal });
       if (aliases?.leftBehind.length) await aliases.requireHome();
       await this.#host.delivery.choose(this.#job, this.#beginning.store, this.#ending.signal);
-      const crashWatch = await this.notices.watchCrashes(this.guarantee);
+      const crashWatch = await this.notices.watchCrashes(this.#host.delivery);
       // If the job was ended meanwhile, nothing would end this run.
       this.#ending.signal.throwIfAborted();
       const run = this.#startRun(lookUps, crashWatch);

@@ -72,13 +72,17 @@ describe.each([
     await cluster.admin.createTopic({ name: topic, partitions: 1 });
     const file = join(folder, topic);
     writeFileSync(file, "one\n");
-    await ask(user, `${worker.url}/connectors/lines/config`, "PUT", {
-      "connector.class": "FileStreamSource",
-      file,
-      topic,
-    });
+    const config = { "connector.class": "FileStreamSource", file, topic };
+    await ask(user, `${worker.url}/connectors/lines/config`, "PUT", config);
     expect(await isWrittenInTransaction(topic)).toBe(hasTransactions);
     expect(await guaranteesAt(worker.url)).toEqual([guarantee]);
+    if (hasTransactions) return;
+
+    // The advice is to grant the permission, and to store the same configuration again.
+    await cluster.add(`allow ${user} all transactional-id:${user}-workers-*`);
+    await ask(user, `${worker.url}/connectors/lines/config`, "PUT", config);
+    const ids = async () => (await cluster.admin.listTransactions()).map(({ transactionalId }) => transactionalId);
+    await expect.poll(ids, patiently).toContain(`${user}-workers-lines-0`);
   });
 
   test("a SQL job", async () => {

@@ -14,6 +14,8 @@ import {
 import { isWithin } from "../clients/worker-connection.ts";
 import { openConnectorOffsets } from "./connector-offsets.ts";
 
+const pluginObstacle = "its plug-in may read records again after a restart";
+
 export interface SourceToJudge {
   readonly name: string;
   readonly connector: SourceConnector;
@@ -24,21 +26,32 @@ export interface SourceToJudge {
 }
 
 export async function findSourceDefault(parts: WorkerParts, source: SourceToJudge): Promise<SourceDefault> {
+  const offsetsTopic = source.before?.offsetsTopic;
+  if (parts.worker["offset.storage.file.filename"]) return { obstacle: "its worker keeps offsets in a file" };
+  if (source.connector.exactlyOnceSupport === undefined) return { obstacle: pluginObstacle, offsetsTopic };
+  try {
+    return await probeSource(parts, source);
+  } catch (error) {
+    if (isUnavailable(error)) throw error;
+    // Another worker may have the value of a placeholder. Any other mistake shows in the status of the tasks.
+    return { obstacle: "its settings or its login could not be checked when it was stored", offsetsTopic };
+  }
+}
+
+async function probeSource(parts: WorkerParts, source: SourceToJudge): Promise<SourceDefault> {
   const { before, config, connector, name, owner } = source;
-  // That topic has the newest offsets, so it stays in use whatever else changes.
-  const offsetsTopic = before?.offsetsTopic;
-  if (namesGuarantee(config, parts.worker)) return { obstacle: "its settings named a guarantee", offsetsTopic };
   const acting = await actingAs(parts, owner, config, connector.settings);
-  const client = taskClient(
-    parts,
-    acting,
-    "producer",
-    { connector: name, task: 0 },
-    acting.secrets.logger(parts.logger),
-  );
+  const logger = acting.secrets.logger(parts.logger);
+  const client = taskClient(parts, acting, "producer", { connector: name, task: 0 }, logger);
+  await using admin = new Admin(producerAdminOptions(client));
+  const ownTopic = `${name}-blumfeld-offsets`;
+  const mayHaveOwnTopic = owner !== null && before === undefined && writesToOwnCluster(parts, client);
+  // That topic has the newest offsets, so it stays in use whatever else changes, even after the connector's deletion.
+  const isLeftOver = mayHaveOwnTopic && (await writeObstacle(admin, ownTopic)) === null;
+  const offsetsTopic = isLeftOver ? ownTopic : before?.offsetsTopic;
+  if (namesGuarantee(config, parts.worker)) return { obstacle: "its settings named a guarantee", offsetsTopic };
   const setting = settingAgainstTransactions(parts, connector, client);
   if (setting !== null) return { obstacle: setting, offsetsTopic };
-  await using admin = new Admin(producerAdminOptions(client));
   const lastTask = Math.max(0, (Number(acting.config["tasks.max"]) || 1) - 1);
   for (const task of new Set([0, lastTask])) {
     const obstacle = await admin.transactionObstacle(transactionalIdOf(parts.groupId, name, task));
@@ -49,23 +62,24 @@ export async function findSourceDefault(parts: WorkerParts, source: SourceToJudg
   if (offsetsTopic === undefined && (await writeObstacle(admin, parts.offsets.topic)) === null)
     return { obstacle: null };
   // Whoever may write to the workers' topic can change the offsets of all connectors, so most owners may not.
-  const ownTopic = offsetsTopic ?? `${name}-blumfeld-offsets`;
   const obstacle = (await openObstacle(parts, name, acting, ownTopic)) ?? (await writeObstacle(admin, ownTopic));
   return { obstacle, offsetsTopic: obstacle === null ? ownTopic : offsetsTopic };
 }
 
+function writesToOwnCluster({ cluster }: WorkerParts, client: TaskClient): boolean {
+  return isWithin(String(sourceProducerOptions(client, null).bootstrapServers), String(cluster.bootstrapServers));
+}
+
 function settingAgainstTransactions(parts: WorkerParts, connector: SourceConnector, client: TaskClient): string | null {
   const { config } = client;
-  if (connector.exactlyOnceSupport?.(readSettings(connector.settings, config)) !== true)
-    return "its plug-in may read records again after a restart";
-  if (parts.worker["offset.storage.file.filename"]) return "its worker keeps offsets in a file";
+  if (connector.exactlyOnceSupport?.(readSettings(connector.settings, config)) !== true) return pluginObstacle;
   if (config["errors.tolerance"]?.trim().toLowerCase() === "all")
     return "it has errors.tolerance=all, and a transaction cannot skip a refused record";
-  if (config["transaction.boundary"]?.trim().toLowerCase() === "connector")
-    return "it has transaction.boundary=connector";
-  const { acks, bootstrapServers } = sourceProducerOptions(client, null);
-  if (!isWithin(String(bootstrapServers), String(parts.cluster.bootstrapServers)))
-    return "it writes to another cluster";
+  // Such a transaction may outlast its timeout, while the setting has no effect without transactions.
+  const boundary = config["transaction.boundary"]?.trim().toLowerCase() ?? "poll";
+  if (boundary !== "poll") return `it has transaction.boundary=${boundary}`;
+  if (!writesToOwnCluster(parts, client)) return "it writes to another cluster";
+  const { acks } = sourceProducerOptions(client, null);
   if (acks === 0 || acks === 1) return `its producer has acks=${acks}`;
   const ofProducer = (name: string) => config[`producer.override.${name}`] ?? parts.worker[`producer.${name}`];
   if (ofProducer("enable.idempotence")?.trim().toLowerCase() === "false") return "its producer is not idempotent";

@@ -174,6 +174,6 @@ function unsentNotice(table: string, rows: readonly OutboxRow[]): string | null 
   );
   return (
     `The outbox ${table} has ${counted(rows.length, "row")} from a time when its publication lacked the table, as after a restore of a dump: ${ids}. ` +
-    "The relay has not sent these rows, and keeps them. Once the publication has the table, delete them, and insert those again that their topics lack."
+    "The relay keeps these rows, because it has not sent them, unless its first snapshot did. Once the publication has the table, delete them, and insert those again that their topics lack."
   );
 }

@@ -36,7 +36,8 @@ export class KafkaSink implements Sink {
     host: SinkHost,
   ) {
     const { properties, transactionalIdPrefix: prefix } = options;
-    const delivery = options.delivery ?? (host.hasDefaultTransaction === true ? "exactly-once" : "at-least-once");
+    const { defaultTransaction } = host;
+    const delivery = options.delivery ?? (defaultTransaction ? "exactly-once" : "at-least-once");
     this.#options = options;
     const topic = options.topics[0] ?? null;
     const places = columnPlaces(table, options, formats.value);
@@ -70,7 +71,8 @@ export class KafkaSink implements Sink {
     this.#value = writerOf(formats.value, false);
     // Two jobs may have one name, so only a table that asks for a transaction gets an id by that name.
     const isNamed = options.delivery === "exactly-once" && prefix !== null;
-    const ownId = isNamed ? `${prefix}-${host.jobName}` : defaultTransactionalId(topic ?? "", host.jobId);
+    const key = defaultTransaction?.key ?? host.jobId;
+    const ownId = isNamed ? `${prefix}-${host.jobName}` : defaultTransactionalId(topic ?? "", key);
     const transactionalId = delivery === "exactly-once" ? ownId : null;
     const onRepeatable = options.delivery === null && !options.isUpsert ? host.onRepeatable : undefined;
     const cluster = properties.get("bootstrap.servers")!;
@@ -83,6 +85,8 @@ export class KafkaSink implements Sink {
           transactionalId,
           topic: topic ?? "",
           onRecords: transactionalId === null ? onRepeatable : host.onUncommitted,
+          mayCommitEarly: defaultTransaction?.isAskedFor === false ? host.isIndivisible : undefined,
+          onEarlyCommit: host.onRepeatable,
           host,
         }),
     );

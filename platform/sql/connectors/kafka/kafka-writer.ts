@@ -26,6 +26,9 @@ export interface KafkaWriterOptions {
   readonly topic: string;
   /** Called before records are given to the producer. */
   readonly onRecords?: (() => void) | undefined;
+  /** Whether a transaction that has become old may be committed without a checkpoint, because none is possible. */
+  readonly mayCommitEarly?: (() => boolean) | undefined;
+  readonly onEarlyCommit?: (() => void) | undefined;
   readonly host: Pick<ConnectorHost, "login" | "notices" | "now" | "timers" | "warn">;
 }
 
@@ -37,6 +40,8 @@ const waitingBytesMax = 32 * mebibyte;
 const listRecordsMax = 1000;
 /** The longest transaction timeout that brokers allow by default (`transaction.max.timeout.ms`). */
 const transactionTimeoutMs = 15 * 60_000;
+/** A longer snapshot in one transaction would hold all readers of its topics back, and might never be committed. */
+const earlyCommitMs = 60_000;
 
 /** The memory that a record takes whose key and value are bytes. */
 const bytesOf = ({ key, value }: ProducerRecord): number =>
@@ -51,6 +56,9 @@ export class KafkaWriter implements SinkTransaction {
   readonly #producer: Producer;
   readonly #watch: ClusterWatch;
   #transaction: Transaction | null = null;
+  #beganMs = 0;
+  /** While it runs, further records wait for the next transaction. It does not reject. */
+  #earlyCommit: Promise<void> | null = null;
   #records: ProducerRecord[] = [];
   #recordBytes = 0;
   #waitingBytes = 0;
@@ -95,6 +103,10 @@ export class KafkaWriter implements SinkTransaction {
     if (found === undefined) return null;
     if (found.error !== null) throw found.error;
     return found.offset < 0 ? null : found.offset;
+  }
+
+  get isEmpty(): boolean {
+    return this.#transaction === null && this.#records.length === 0;
   }
 
   receipt(): string {
@@ -150,6 +162,10 @@ export class KafkaWriter implements SinkTransaction {
   room(): Promise<void> | null {
     if (this.#failure !== null) throw this.#failure;
     this.#give();
+    const { host, mayCommitEarly } = this.#options;
+    if (this.#transaction !== null && mayCommitEarly?.() === true && host.now() - this.#beganMs >= earlyCommitMs)
+      this.#earlyCommit ??= this.#commitEarly(this.#transaction);
+    if (this.#earlyCommit !== null) return this.#earlyCommit;
     if (this.#waitingBytes <= waitingBytesMax) return null;
     // Several tables may share the writer, and all of them wait for the same promise.
     this.#room ??= this.#roomLater().finally(() => {
@@ -160,6 +176,7 @@ export class KafkaWriter implements SinkTransaction {
 
   /** Resolves when the cluster has all records that were sent until now. */
   async flush(): Promise<void> {
+    if (this.#earlyCommit !== null) await this.#earlyCommit;
     this.#give();
     while (this.#sending.size > 0) await Promise.all(this.#sending);
     if (this.#failure !== null) throw this.#failure;
@@ -181,18 +198,35 @@ export class KafkaWriter implements SinkTransaction {
   async close(): Promise<void> {
     this.#users--;
     if (this.#users > 0) return;
+    await this.#earlyCommit;
     if (this.#transaction !== null) await this.#transaction.abort().catch(() => {});
     await this.#producer.close();
   }
 
+  async #commitEarly(transaction: Transaction): Promise<void> {
+    this.#options.onEarlyCommit?.();
+    try {
+      await Promise.all(this.#sending);
+      if (this.#failure !== null) return;
+      await transaction.commit();
+      this.#lastWritten = null;
+      this.#transaction = null;
+    } catch (error) {
+      this.#failure ??= error;
+    } finally {
+      this.#earlyCommit = null;
+    }
+  }
+
   #openTransaction(): Transaction {
+    if (this.#transaction === null) this.#beganMs = this.#options.host.now();
     this.#transaction ??= this.#producer.beginTransaction();
     return this.#transaction;
   }
 
   /** Gives the collected records to the producer. */
   #give(): void {
-    if (this.#records.length === 0) return;
+    if (this.#records.length === 0 || this.#earlyCommit !== null) return;
     const records = this.#records;
     const bytes = this.#recordBytes;
     this.#records = [];

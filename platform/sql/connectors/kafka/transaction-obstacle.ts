@@ -11,7 +11,7 @@ const retryMs = 1000;
 const absentPartition = 2 ** 31 - 1;
 
 /** The id begins with the topic's name, so that a permission for a team's prefix covers it. */
-export const defaultTransactionalId = (topic: string, jobId: string): string => `${topic}-sql-${jobId}`;
+export const defaultTransactionalId = (topic: string, key: string): string => `${topic}-sql-${key}`;
 
 /** Returns what in the options of these tables stands against one transaction for all of them, as a clause. */
 export function optionAgainstTransaction(tables: readonly KafkaTableOptions[]): string | null {
@@ -30,7 +30,7 @@ export function optionAgainstTransaction(tables: readonly KafkaTableOptions[]): 
 /** Asks the table's cluster, and waits while that is unavailable. Returns a clause, or null if nothing is in the way. */
 export async function clusterObstacle(
   { properties, topics }: KafkaTableOptions,
-  jobId: string,
+  key: string,
   host: Pick<ConnectorHost, "login" | "timers" | "warn">,
   signal: AbortSignal,
 ): Promise<string | null> {
@@ -39,7 +39,7 @@ export async function clusterObstacle(
   const watch = new ClusterWatch(properties, host);
   for (;;) {
     try {
-      return await watch.during(permissionObstacle(admin, topic, defaultTransactionalId(topic, jobId), signal));
+      return await watch.during(permissionObstacle(admin, topic, defaultTransactionalId(topic, key), signal));
     } catch (error) {
       if (!(error instanceof KafkaError) || !error.retriable) throw error;
       await sleep(host.timers, retryMs, signal);
