@@ -395,8 +395,17 @@ test("a changed value gives a notice, which returns only with the next one", asy
 
 test("DROP names the groups that have read the table", async () => {
   const { run, warnings } = await gatewayOn();
-  const groups = ["m", "other"].map((topic) => ({ groupId: `lake-${topic}`, offsets: [{ topic }] })) as never;
+  const groupOf = (groupId: string, topic: string, metadata = "") => ({
+    groupId,
+    type: "classic",
+    state: "Empty",
+    error: null,
+    offsets: [{ topic, metadata }],
+  });
+  const ownJob = groupOf("own-job", "m", "blumfeld-sql-checkpoint");
+  const groups = [groupOf("lake-m", "m"), groupOf("lake-other", "other"), ownJob] as never;
   vi.spyOn(Admin.prototype, "listGroups").mockResolvedValue(groups);
+  vi.spyOn(Admin.prototype, "describeGroups").mockResolvedValue([]);
   vi.spyOn(Admin.prototype, "listOffsetsOfGroups").mockResolvedValueOnce(groups).mockRejectedValue(new Error("down"));
   for (const warning of ["have read m: lake-m. Their copies", "are not known: down"]) {
     await run(create(), "DROP MATERIALIZED TABLE m");

@@ -197,7 +197,7 @@ test(
 );
 
 test(
-  "missed tombstones are noted after a hole, and after a long pause",
+  "missed tombstones are noted after a hole, and not after a long pause alone",
   withFakes(async (fakes) => {
     const { leap, source } = fakes;
     source.add("a", { configs: { "cleanup.policy": "compact", "delete.retention.ms": "5" } });
@@ -205,11 +205,11 @@ test(
     const { round } = writing(fakes);
     await round();
     source.write("a", 2).batches.splice(1, 1);
-    for (const ms of [6, 30_001]) {
-      leap(ms);
-      expect(await round()).toMatchObject({ notices: [{ subject: "tombstones:a" }] });
-      source.write("a");
-    }
+    leap(6);
+    expect(await round()).toMatchObject({ notices: [{ subject: "tombstones:a" }] });
+    source.write("a");
+    leap(30_001);
+    expect(await round()).toMatchObject({ notices: [] });
   }),
 );
 

@@ -103,7 +103,7 @@ test(
     source.write("compacted");
     leap(30_001);
     await follower.copy(1, true);
-    expect(subjects()).toContain("tombstones:compacted");
+    expect(subjects()).toEqual(["gap:cut-0"]);
   }),
 );
 
