@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { SqlEngine } from "@blumfeld/sql/session";
-import { expect, onTestFinished } from "vitest";
+import { expect, onTestFinished, vi } from "vitest";
 import { databasePassword } from "../commands/compat/connect/databases.ts";
 import { finalRows, resultOf } from "./sql-change-topics.ts";
 
@@ -71,7 +71,8 @@ export async function checkDirectTables({ catalog, cdc, changes, columns, jdbc, 
   const watching = await queries.execute("SELECT id FROM watched");
   const read = resultOf(watching);
   await expect.poll(async () => (await read(100)).lines, patiently).toEqual(await rowsOf("SELECT id FROM things"));
-  await reader.jobs.find(watching.jobId!)!.savepoint(join(directory, "savepoints"));
+  // A savepoint is refused until the snapshot has ended, which is a moment after its last row.
+  await vi.waitFor(() => reader.jobs.find(watching.jobId!)!.savepoint(join(directory, "savepoints")), patiently);
   await watching.close();
   engine = new SqlEngine({ directory });
   await engine.continueJobs();

@@ -167,12 +167,13 @@ export class TopicReader implements AsyncDisposable {
     this.#topic = topic;
   }
 
-  /** All messages that the topic has now. */
+  /** All committed messages that the topic has now. */
   async messages(): Promise<readonly Message[]> {
     const [end] = await this.#cluster.admin.listOffsets([{ topic: this.#topic, partition: 0, spec: "latest" }]);
-    while (this.#messages.length < Number(end?.offset)) {
+    // The markers of transactions take offsets too.
+    while ((this.#consumer?.positions()[0]?.offset ?? 0) < Number(end?.offset)) {
       this.#consumer ??= await this.#startConsumer();
-      this.#messages.push(...(await this.#consumer.poll(1000)));
+      this.#messages.push(...(await this.#consumer.poll(100)));
     }
     return this.#messages;
   }
@@ -182,7 +183,7 @@ export class TopicReader implements AsyncDisposable {
   }
 
   async #startConsumer(): Promise<Consumer> {
-    const consumer = new Consumer({ bootstrapServers: this.#cluster.bootstrap });
+    const consumer = new Consumer({ bootstrapServers: this.#cluster.bootstrap, isolationLevel: "read_committed" });
     await consumer.assignTopics([this.#topic], "beginning");
     return consumer;
   }
