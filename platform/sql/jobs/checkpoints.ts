@@ -282,7 +282,9 @@ export class Checkpoints {
   /** Stores a checkpoint that does not take effect yet. `settle` makes it the last checkpoint or deletes it. */
   async hold(checkpoint: Checkpoint): Promise<void> {
     const { heldCount, rest } = await this.#stream(checkpoint);
-    this.#store.write(heldEntries(checkpoint, heldCount, rest));
+    // A copy of the store omits the checkpoints that change only the number, but `heldNumber` has to be right there too.
+    const number = { key: keyOf(kinds.number), value: this.#store.get(keyOf(kinds.number)) };
+    this.#store.write([...heldEntries(checkpoint, heldCount, rest), number]);
   }
 
   /**

@@ -113,6 +113,8 @@ test("both sinks make the same tables of the same change events", { timeout: 1_5
     "database.password": databasePassword,
     "database.dbname": "postgres",
     "skipped.operations": "none",
+    // Without the markers of transactions, the sinks' last offset is the number of records.
+    "blumfeld.exactly.once": "false",
   });
   const hasRecords = (count: number) =>
     vi.waitFor(async () => expect(await readTopics(broker.bootstrap, [topic])).toHaveLength(count), patience);

@@ -38,6 +38,8 @@ writeFileSync(input, "");
 await startConnector("Source", {
   topic: "lines",
   file: input,
+  // The two builds must do the same work, and their default guarantees may differ.
+  "blumfeld.exactly.once": "false",
   transforms: "hoist",
   "transforms.hoist.type": "org.apache.kafka.connect.transforms.HoistField$Value",
   "transforms.hoist.field": "line",

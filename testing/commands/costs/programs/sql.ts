@@ -27,8 +27,10 @@ const jobs = [
 
 const columns = `id BIGINT, customer STRING, price DOUBLE, placed BIGINT, note STRING,
   ts AS TO_TIMESTAMP_LTZ(placed, 3), WATERMARK FOR ts AS ts - INTERVAL '0.1' SECOND`;
+// The two builds must do the same work, and their default guarantees may differ.
 const optionsOf = (topic: string): string => `'connector' = 'kafka', 'topic' = '${topic}', 'format' = 'json',
-  'properties.bootstrap.servers' = '${bootstrapServers}', 'scan.startup.mode' = 'earliest-offset'`;
+  'properties.bootstrap.servers' = '${bootstrapServers}', 'scan.startup.mode' = 'earliest-offset',
+  'sink.delivery-guarantee' = 'at-least-once'`;
 
 const session = await GatewayClient.open(
   { url: serviceUrl, fetch, sleep: () => sleep(100) },
