@@ -1,7 +1,7 @@
 // Tests that the changes of a job's store reach a copy through their chunks.
 import { MemoryStore } from "@blumfeld/state";
 import { expect, test } from "vitest";
-import { isDefinition } from "../jobs/checkpoints.ts";
+import { Checkpoints, isDefinition } from "../jobs/checkpoints.ts";
 import { ChunkReader, chunksOfList } from "./chunks.ts";
 import { type Delta, TrackedStore } from "./tracked-store.ts";
 
@@ -23,4 +23,18 @@ test.each([
   for (const chunk of chunksOfList(changes, positions)) reader.add(chunk);
   expect([reader.count, [...copy.range()].length, [...copy.offsets()]]).toEqual([chunkCount, count, [["orders-0", 7]]]);
   for (const { key, value } of written) expect(copy.get(key)!.equals(value)).toBe(true);
+});
+
+test("a held checkpoint has its number in the copy, although that has omitted the idle ones before it", async () => {
+  const store = new TrackedStore(new MemoryStore(), { async afterFlush() {}, async beforeClose() {} });
+  const checkpoints = new Checkpoints(store);
+  const copy = new MemoryStore();
+  const numbered = (number: number) => ({ number, changes: [], positions: new Map(), saved: [], prepared: [] });
+  for (const number of [1, 2, 3, 4]) {
+    await (number < 4 ? checkpoints.save(numbered(number)) : checkpoints.hold(numbered(number)));
+    const news = store.takeNews();
+    expect(news === "nothing").toBe(number === 2 || number === 3);
+    if (typeof news === "object") copy.write(news.changes, news.positions);
+  }
+  expect(new Checkpoints(copy).heldNumber()).toBe(4);
 });
