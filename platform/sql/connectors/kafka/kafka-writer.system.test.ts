@@ -1,17 +1,22 @@
 // Tests when the writer of a job's transaction commits without a checkpoint, with a real broker.
 
+import { Admin, Consumer } from "@blumfeld/client";
 import { systemTimers } from "@blumfeld/host/process";
-import { startCluster } from "@blumfeld/testkit";
-import { expect, test, vi } from "vitest";
+import { startSubject } from "@blumfeld/testing/suites/client/subject.ts";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { KafkaWriter } from "./kafka-writer.ts";
 
 test("a transaction is committed early only if it is old and no checkpoint is possible", async () => {
-  await using cluster = await startCluster();
-  const { name: topic } = await cluster.createTopic();
+  const broker = await startSubject({});
+  onTestFinished(() => broker.close());
+  const bootstrapServers = broker.bootstrap;
+  const topic = "snapshot";
+  await using admin = new Admin({ bootstrapServers });
+  await admin.createTopic({ name: topic, partitions: 1 });
   const state = { nowMs: Date.now(), isIndivisible: true };
   const onEarlyCommit = vi.fn();
   const writer = new KafkaWriter({
-    properties: new Map([["bootstrap.servers", cluster.bootstrapServers]]),
+    properties: new Map([["bootstrap.servers", bootstrapServers]]),
     transactionalId: "job",
     topic,
     mayCommitEarly: () => state.isIndivisible,
@@ -33,7 +38,7 @@ test("a transaction is committed early only if it is old and no checkpoint is po
   await writer.flush();
   await writer.close();
   expect(onEarlyCommit).toHaveBeenCalledOnce();
-  const consumer = cluster.consumer({ isolationLevel: "read_committed" });
+  await using consumer = new Consumer({ bootstrapServers, isolationLevel: "read_committed" });
   await consumer.assignTopics([topic], "beginning");
   const values: string[] = [];
   for await (const batch of consumer.batches({ until: "end" }))
