@@ -156,5 +156,16 @@ test("each committed order is charged once and in order, although the relay is k
   await worker.ask("PUT", "/connectors/renamed/config", outboxRelayConfig("renamed", `${url}?resume=slot`));
   await expect.poll(charged, patiently).toEqual([...ids, 121, 122]);
   await expect.poll(() => plan("shop"), patiently).toContain("belongs to the relay renamed");
+
+  // The log has no row of a table that its publication lacks, so the relay must not delete such a row.
+  const [publication] = await column("SELECT pubname FROM pg_publication_tables WHERE tablename = 'blumfeld_outbox'");
+  await pool.query(`ALTER PUBLICATION "${publication}" DROP TABLE blumfeld_outbox`);
+  await pool.query(`INSERT INTO blumfeld_outbox (id, topic, headers, timestamp_ms)
+    OVERRIDING SYSTEM VALUE VALUES (9000, 'a', '[]', 0)`);
+  await pool.query(`ALTER PUBLICATION "${publication}" ADD TABLE blumfeld_outbox`);
+  await place(123);
+  await expect.poll(charged, patiently).toContain(123);
+  await expect.poll(() => status("renamed"), patiently).toMatch(/publication lacked the table[^"]*9000/);
+  expect(await column("SELECT id::int FROM blumfeld_outbox")).toContain(9000);
   await Promise.all([consumer.close(), running, worker.stop()]);
 });
