@@ -186,3 +186,18 @@ test("any changes in any partitions, read in any order between kills, leave the 
   });
   await fc.assert(property, { numRuns: 25 });
 });
+
+test("a replaced task that lacks a new partition does not erase its successor's note that the table has stopped", async () => {
+  const lab = new ChangeLab(1);
+  lab.change("c", { id: 1, note: "truncated" }, { lsn: 1 });
+  lab.change("c", { id: 2, note: "later" }, { lsn: 6 });
+  const replaced = await lab.follow();
+  await replaced.commit();
+  lab.partitionCount = 2;
+  lab.change("t", null, { lsn: 5, partition: 1 });
+  await lab.table();
+  lab.change("c", { id: 3, note: "latest" }, { lsn: 7 });
+  await replaced.commit();
+  await lab.table();
+  expect(lab.said).toEqual([expect.stringMatching(/has stopped/)]);
+});

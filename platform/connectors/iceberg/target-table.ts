@@ -20,6 +20,8 @@ import type { Context, TableSink } from "./table-sink.ts";
 /** With more snapshots than this, the metadata that each commit reads and writes has several megabytes. */
 const snapshotsWithoutNoticeMax = 8000;
 
+type MarksByTopic = Readonly<Record<string, TopicMarks>>;
+
 export class TargetTable {
   readonly sink: TableSink;
   /** The offsets that this task has last read or written in the table. */
@@ -39,7 +41,8 @@ export class TargetTable {
   readonly #context: Context;
   /** For a table with keys: the topics that have had a record, or whose notices may have to go. */
   readonly #followed = new Map<string, FollowedTopic>();
-  #marks: Readonly<Record<string, TopicMarks>> = {};
+  /** The marks that this task has last read or written in the table. */
+  #marks: MarksByTopic = {};
 
   constructor(sink: TableSink, context: Context) {
     this.sink = sink;
@@ -169,7 +172,7 @@ export class TargetTable {
     this.offsets = new Map(offsets);
     this.#starts = starts;
     this.#nextOffsets.clear();
-    this.#marks = marks as Record<string, TopicMarks>;
+    this.#marks = marks as MarksByTopic;
     for (const topic of Object.keys(marks)) this.#followed.delete(topic);
   }
 
@@ -223,8 +226,9 @@ export class TargetTable {
       // begun more than a day ago is given up.
       if (nowMs - this.#beganMs > dayMs) return false;
       assert(sink.writer !== null, "only a table that exists has a batch");
-      const isCommitted = await sink.writer.commit(batch);
+      const isCommitted = await sink.writer.commit(batch, (marks) => this.#knows(marks as MarksByTopic));
       if (!isCommitted) return false;
+      this.#marks = { ...this.#marks, ...(batch.marks as MarksByTopic | undefined) };
       await sink.damage.end();
       // The batch's `stretches` are the ranges of offsets that it covers.
       for (const { end, input, replaced = [] } of batch.stretches) {
@@ -237,6 +241,18 @@ export class TargetTable {
     }
     this.#beganMs = nowMs;
     return true;
+  }
+
+  /**
+   * Whether no other task has changed the stored marks of this task's topics. Offsets do not show that if the other task
+   * has only read partitions that this one lacks. Tasks that share a topic change its order with every commit, so they
+   * only must not erase each other's problems.
+   */
+  #knows(stored: MarksByTopic): boolean {
+    return [...this.#followed].every(([topic, { isShared }]) => {
+      const textIn = (marks: MarksByTopic) => JSON.stringify(isShared ? marks[topic]?.state?.problems : marks[topic]);
+      return textIn(stored) === textIn(this.#marks);
+    });
   }
 
   /**

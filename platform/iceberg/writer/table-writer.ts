@@ -233,26 +233,26 @@ export class TableWriter {
   /**
    * Makes a sealed batch visible. Resolves with false if the table has other offsets than the batch expects: another
    * writer has taken over, or the table was rolled back. It also does for an aborted batch. After a LakeUnavailable,
-   * call it again with the same batch.
+   * call it again with the same batch. `mayReplace` tells whether the batch's marks may replace those of the table.
    */
-  async commit(batch: Batch): Promise<boolean> {
+  async commit(batch: Batch, mayReplace: (marks: Marks) => boolean = () => true): Promise<boolean> {
     if (this.#discarded.has(batch)) return false;
     this.#runningCommitCount++;
     try {
-      return await this.#commit(batch);
+      return await this.#commit(batch, mayReplace);
     } finally {
       this.#runningCommitCount--;
     }
   }
 
-  async #commit(batch: Batch): Promise<boolean> {
+  async #commit(batch: Batch, mayReplace: (marks: Marks) => boolean): Promise<boolean> {
     const { changes, files, manifests, stretches: ranges } = batch;
     const committed = await this.table.commit(batch, async (view) => {
       const { metadata, use } = view;
       const { marks, offsets, starts } = view.progress;
       const columnIds = new Set(view.schema.fields.map(({ id }) => id));
       // `isBeforeReshape` means that a rollback has brought back files from before a change of column types.
-      if (!this.continues(offsets, ranges) || view.isBeforeReshape) return null;
+      if (!this.continues(offsets, ranges) || view.isBeforeReshape || !mayReplace(marks)) return null;
       if (batch.columnIds?.some((id) => !columnIds.has(id))) return null;
       if (batch.isInDoubt && (await hasLostFiles(view, batch))) return null;
       const replaced = new Set(ranges.flatMap((range) => range.replaced ?? []));
@@ -290,8 +290,8 @@ export class TableWriter {
   }
 
   /**
-   * Whether the table has exactly the offsets that the ranges expect. This check alone fences a writer that was
-   * replaced: once its successor has committed, the offsets differ.
+   * Whether the table has exactly the offsets that the ranges expect. This fences a writer that was replaced: once
+   * its successor has committed records of the same inputs, the offsets differ.
    */
   continues(offsets: ReadonlyMap<string, number>, ranges: readonly OffsetRange[]): boolean {
     return ranges.every(({ expected, input }) => (offsets.get(input) ?? null) === expected);

@@ -89,6 +89,10 @@ export class FollowedTopic {
     this.#marks = marks.own ?? {};
   }
 
+  get isShared(): boolean {
+    return this.#assignment.isShared;
+  }
+
   get marks(): TopicMarks {
     return { order: this.#order.marks, state: this.problems.marks, own: this.#marks };
   }
