@@ -134,6 +134,8 @@ class Life {
       this.passTime(1000);
       await this.settle();
     }
+    const unanswered = this.clients.filter(({ open, pending }) => pending !== null || open.length > 0);
+    expect(unanswered.map(({ producerId }) => producerId)).toEqual([]);
   }
 
   /**
@@ -336,14 +338,15 @@ class Life {
   }
 
   /**
-   * Runs the event loop until nothing more changes. In each turn, does what a broker does at the end of a turn: writes the log, moves the high watermark and
-   * answers requests.
+   * Runs the event loop until nothing more changes. In each turn, does what a broker does at the end of a turn: writes and syncs the log, moves the high
+   * watermark and answers requests.
    */
   private async settle(): Promise<void> {
     for (let quiet = 0; quiet < 4; quiet++) {
       if (this.isDirty) quiet = 0;
       this.isDirty = false;
       this.log.writePending();
+      if (this.log.awaitsCommit) await this.log.commitAsync();
       this.partition.advanceHighWatermark();
       this.partition.answerAppends();
       this.delivery.onHighWatermark();
