@@ -184,6 +184,8 @@ export interface SinkHost extends ConnectorHost {
   readonly onUncommitted?: (() => void) | undefined;
   /** Call this for a row that a crash would add a second time, although the table has not asked for at-least-once. */
   readonly onRepeatable?: (() => void) | undefined;
+  /** Await this before a transaction is committed without a checkpoint, so that a restart reports the repeated rows. */
+  readonly onEarlyCommit?: (() => Promise<void>) | undefined;
   /** Set if a Kafka table that names no guarantee is written in the job's transaction. */
   readonly defaultTransaction?: DefaultTransaction | null | undefined;
   /** Whether the job can take no checkpoint at present, as during a database's snapshot. */

@@ -3,7 +3,11 @@ import { atLeastOnce, exactlyOnce, type Guarantee } from "@blumfeld/core/freshne
 import type { ConnectedTable, ConnectorHost, DefaultTransaction } from "../connectors/connector.ts";
 import type { Connectors } from "../connectors/index.ts";
 import type { KafkaTableOptions } from "../connectors/kafka/kafka-options.ts";
-import { clusterObstacle, optionAgainstTransaction } from "../connectors/kafka/transaction-obstacle.ts";
+import {
+  clusterObstacle,
+  newTransactionKey,
+  optionAgainstTransaction,
+} from "../connectors/kafka/transaction-obstacle.ts";
 import { Checkpoints } from "./checkpoints.ts";
 import type { JobSecrets } from "./job-secrets.ts";
 import type { JobStore } from "./job-store.ts";
@@ -32,6 +36,13 @@ function readsUncommitted(table: ConnectedTable, isDefault: boolean): boolean {
   return connectorOf(table).endsWith("kafka") && (level === undefined ? isDefault : level === "read_uncommitted");
 }
 
+export interface GuaranteeOptions {
+  readonly id: string;
+  readonly connectors: Connectors;
+  /** Whether this process knows that another job has ended. */
+  readonly hasEnded?: ((jobId: string) => boolean) | undefined;
+}
+
 export class JobGuarantee {
   /** Null if the Kafka tables without a guarantee are written without transactions. */
   defaultTransaction: DefaultTransaction | null = null;
@@ -41,10 +52,12 @@ export class JobGuarantee {
   readonly #host: ConnectorHost;
   readonly #secrets: JobSecrets;
   readonly #connectors: Connectors;
+  readonly #hasEnded: (jobId: string) => boolean;
 
-  constructor(jobId: string, host: ConnectorHost, secrets: JobSecrets, connectors: Connectors) {
+  constructor({ connectors, hasEnded = () => false, id }: GuaranteeOptions, host: ConnectorHost, secrets: JobSecrets) {
     this.#connectors = connectors;
-    this.#jobId = jobId;
+    this.#hasEnded = hasEnded;
+    this.#jobId = id;
     this.#host = host;
     this.#secrets = secrets;
   }
@@ -96,8 +109,8 @@ export class JobGuarantee {
     const stored = checkpoints.transactionCheck;
     if (stored?.jobId === this.#jobId) return stored.obstacle;
     // Jobs that resume by their name have the same id in two programs, and must not fence each other.
-    const key = `${this.#jobId}-${Math.floor(this.#host.random() * 2 ** 32).toString(16)}`;
-    const obstacle = await clusterObstacle(tables[0]!, key, this.#host, signal);
+    const key = newTransactionKey(this.#jobId, this.#host.random());
+    const obstacle = await clusterObstacle(tables[0]!, { key, hasEnded: this.#hasEnded }, this.#host, signal);
     checkpoints.transactionCheck = { jobId: this.#jobId, key, obstacle };
     await checkpoints.flush();
     return obstacle;

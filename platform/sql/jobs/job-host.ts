@@ -7,15 +7,14 @@ import type { Connectors } from "../connectors/index.ts";
 import type { ClusterLogin } from "../connectors/kafka/cluster-login.ts";
 import type { Subtask } from "../operators/index.ts";
 import { EventTimeWatch } from "./event-time-watch.ts";
-import { JobGuarantee } from "./job-guarantee.ts";
+import { type GuaranteeOptions, JobGuarantee } from "./job-guarantee.ts";
 import { JobSecrets } from "./job-secrets.ts";
 import { type ReasonCount, ReasonCounts } from "./reason-counts.ts";
 import type { PlanHost, PlannedSubtask } from "./runnable-plan.ts";
 import { steadyClock } from "./steady-clock.ts";
 import type { SubtaskSettings } from "./subtask-run.ts";
 
-export interface JobHostOptions {
-  readonly id: string;
+export interface JobHostOptions extends GuaranteeOptions {
   readonly name: string;
   /** The name from which the job's transactional ids are made. Default: `name`. */
   readonly writerName?: string | undefined;
@@ -24,7 +23,6 @@ export interface JobHostOptions {
   readonly login?: () => ClusterLogin | undefined;
   readonly checkFile?: ConnectorHost["checkFile"];
   readonly gateway?: ConnectorHost["gateway"];
-  readonly connectors: Connectors;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
@@ -103,7 +101,7 @@ export class JobHost {
       dropped: (reason, sample) => this.#dropped.add(reason, sample),
       changed: (reason, sample) => this.#changed.add(reason, sample),
     };
-    this.delivery = new JobGuarantee(options.id, this.connector, this.secrets, options.connectors);
+    this.delivery = new JobGuarantee(options, this.connector, this.secrets);
   }
 
   get dropped(): readonly ReasonCount[] {

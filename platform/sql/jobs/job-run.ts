@@ -37,7 +37,7 @@ export interface JobRunOptions extends SubtaskOptions {
   readonly openSink: (
     sink: PlannedSink,
     number: number,
-    host: Pick<SinkHost, "checkpointEarly" | "isIndivisible" | "onRepeatable" | "onUncommitted">,
+    host: Pick<SinkHost, "checkpointEarly" | "isIndivisible" | "onEarlyCommit" | "onRepeatable" | "onUncommitted">,
   ) => Sink;
   readonly logger: Logger;
   /** The setting `execution.checkpointing.interval`. 0: the only checkpoint is the one at the end of the job. */
@@ -244,7 +244,12 @@ export class JobRun {
     const onUncommitted = commitsSoon ? () => this.#resultCheckpoints.onResults() : undefined;
     const onRepeatable = () => this.#options.crashWatch?.onResults();
     const isIndivisible = () => this.#own.undividedTable !== undefined;
-    const host = { isIndivisible, onRepeatable, ...(this.#hasCheckpoints && { checkpointEarly, onUncommitted }) };
+    const onEarlyCommit = (): Promise<void> => {
+      onRepeatable();
+      return this.#checkpoints.flush();
+    };
+    const withCheckpoints = this.#hasCheckpoints && { checkpointEarly, onUncommitted };
+    const host = { isIndivisible, onEarlyCommit, onRepeatable, ...withCheckpoints };
     const leased = (sink: Sink): Sink => (mirrored === undefined ? sink : new LeasedSink(sink, mirrored.lease));
     await this.#sinks.open((sink, number) => leased(openSink(sink, number, host)), signal);
     for (const [split, position] of this.#checkpoints.positions()) this.#positions.set(split, position);

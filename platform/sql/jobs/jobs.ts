@@ -138,7 +138,9 @@ export class Jobs {
       .flush()
       .catch((error: unknown) => logger.warn({ id, err: error }, "a job's script could not be stored"));
     if (onStored !== undefined) copy = thenStored(copy, store, onStored);
-    const running = new RunningJob(id, job, { store, copy, isContinued, outlivesFailure }, this.#options);
+    const hasEnded = (other: string) => /^(CANCELED|FAILED)$/.test(this.#jobs.get(other)?.status.state ?? "");
+    const beginning = { store, copy, isContinued, outlivesFailure };
+    const running = new RunningJob(id, job, beginning, { ...this.#options, hasEnded });
     this.#jobs.set(id, running);
     this.swaps.onStarted(running);
     this.#forgetOldest();

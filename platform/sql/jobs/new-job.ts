@@ -16,6 +16,8 @@ import type { Turn } from "./savepoint.ts";
 import type { SubtaskThreads } from "./subtask-messages.ts";
 
 export interface JobsOptions {
+  /** `Jobs` sets this for its jobs. */
+  readonly hasEnded?: (jobId: string) => boolean;
   /** For jobs without a guard. */
   readonly gateway?: JobGuard["gateway"];
   readonly connectors: Connectors;

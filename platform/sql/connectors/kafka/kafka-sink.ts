@@ -86,7 +86,7 @@ export class KafkaSink implements Sink {
           topic: topic ?? "",
           onRecords: transactionalId === null ? onRepeatable : host.onUncommitted,
           mayCommitEarly: defaultTransaction?.isAskedFor === false ? host.isIndivisible : undefined,
-          onEarlyCommit: host.onRepeatable,
+          onEarlyCommit: host.onEarlyCommit,
           host,
         }),
     );

@@ -5,6 +5,7 @@
 import {
   Admin,
   Consumer,
+  KafkaError,
   type PartitionOffset,
   Producer,
   type ProducerRecord,
@@ -28,7 +29,8 @@ export interface KafkaWriterOptions {
   readonly onRecords?: (() => void) | undefined;
   /** Whether a transaction that has become old may be committed without a checkpoint, because none is possible. */
   readonly mayCommitEarly?: (() => boolean) | undefined;
-  readonly onEarlyCommit?: (() => void) | undefined;
+  /** The commit waits for the promise. */
+  readonly onEarlyCommit?: (() => Promise<void>) | undefined;
   readonly host: Pick<ConnectorHost, "login" | "notices" | "now" | "timers" | "warn">;
 }
 
@@ -39,7 +41,8 @@ const waitingBytesMax = 32 * mebibyte;
 /** Records are given to the producer in lists of this length, because a promise for each single record would cost more than the record. */
 const listRecordsMax = 1000;
 /** The longest transaction timeout that brokers allow by default (`transaction.max.timeout.ms`). */
-const transactionTimeoutMs = 15 * 60_000;
+const transactionTimeoutMsMax = 15 * 60_000;
+const transactionTimeoutMsMin = 5000;
 /** A longer snapshot in one transaction would hold all readers of its topics back, and might never be committed. */
 const earlyCommitMs = 60_000;
 
@@ -53,7 +56,8 @@ export class KafkaWriter implements SinkTransaction {
   /** These calls take turns, because each may open a connection. */
   readonly #firstRecords = new OneAtATimeUntilFailure();
   readonly #options: KafkaWriterOptions;
-  readonly #producer: Producer;
+  #producer: Producer;
+  #transactionTimeoutMs = transactionTimeoutMsMax;
   readonly #watch: ClusterWatch;
   #transaction: Transaction | null = null;
   #beganMs = 0;
@@ -75,17 +79,34 @@ export class KafkaWriter implements SinkTransaction {
     this.#options = options;
     this.#watch = new ClusterWatch(options.properties, options.host);
     this.#times = new RecordTimes(options.properties, options.host);
-    const client = producerOptionsOf(options.properties, options.host.login);
-    this.#producer = new Producer(
-      options.transactionalId === null
-        ? // A checkpoint must not survive a power cut that takes its results.
-          { ...client, durable: true, ...(client.acks === 0 ? { idempotent: false } : {}) }
-        : {
-            ...client,
-            transactionalId: options.transactionalId,
-            transactionTimeoutMs: client.transactionTimeoutMs ?? transactionTimeoutMs,
-          },
-    );
+    this.#producer = this.#newProducer();
+  }
+
+  #newProducer(): Producer {
+    const { host, properties, transactionalId } = this.#options;
+    const client = producerOptionsOf(properties, host.login);
+    if (transactionalId !== null)
+      return new Producer({ transactionTimeoutMs: this.#transactionTimeoutMs, ...client, transactionalId });
+    // A checkpoint must not survive a power cut that takes its results.
+    return new Producer({ ...client, durable: true, ...(client.acks === 0 && { idempotent: false }) });
+  }
+
+  /** Few users may read the brokers' limit of the timeout, so ours is halved until they accept it. */
+  async #initTransactions(): Promise<void> {
+    for (;;) {
+      try {
+        await this.#watch.during(this.#producer.initTransactions());
+        return;
+      } catch (error) {
+        const isTooLong = error instanceof KafkaError && error.code === "INVALID_TRANSACTION_TIMEOUT";
+        const isOurs = !this.#options.properties.has("transaction.timeout.ms");
+        if (!isTooLong || !isOurs || this.#transactionTimeoutMs < 2 * transactionTimeoutMsMin) throw error;
+        await this.#producer.close();
+        if (this.#users === 0) throw error;
+        this.#transactionTimeoutMs = Math.floor(this.#transactionTimeoutMs / 2);
+        this.#producer = this.#newProducer();
+      }
+    }
   }
 
   /** Called once by each sink that uses this writer. When all of them have called `close`, the producer is closed. */
@@ -95,7 +116,7 @@ export class KafkaWriter implements SinkTransaction {
 
   async open(): Promise<number | null> {
     const { host, properties, topic, transactionalId } = this.#options;
-    await this.#watch.during(this.#producer.initTransactions());
+    await this.#initTransactions();
     // A checkpoint's number can only be stored for a topic that exists. The first record would create the topic, but a checkpoint may come before it.
     await this.#producer.partitionsFor(topic);
     await using admin = new Admin(adminOptionsOf(properties, host.login));
@@ -163,7 +184,8 @@ export class KafkaWriter implements SinkTransaction {
     if (this.#failure !== null) throw this.#failure;
     this.#give();
     const { host, mayCommitEarly } = this.#options;
-    if (this.#transaction !== null && mayCommitEarly?.() === true && host.now() - this.#beganMs >= earlyCommitMs)
+    const ageMsMax = Math.min(earlyCommitMs, this.#transactionTimeoutMs / 2);
+    if (this.#transaction !== null && mayCommitEarly?.() === true && host.now() - this.#beganMs >= ageMsMax)
       this.#earlyCommit ??= this.#commitEarly(this.#transaction);
     if (this.#earlyCommit !== null) return this.#earlyCommit;
     if (this.#waitingBytes <= waitingBytesMax) return null;
@@ -204,8 +226,8 @@ export class KafkaWriter implements SinkTransaction {
   }
 
   async #commitEarly(transaction: Transaction): Promise<void> {
-    this.#options.onEarlyCommit?.();
     try {
+      await this.#options.onEarlyCommit?.();
       await Promise.all(this.#sending);
       if (this.#failure !== null) return;
       await transaction.commit();

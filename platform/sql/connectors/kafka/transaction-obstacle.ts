@@ -27,10 +27,23 @@ export function optionAgainstTransaction(tables: readonly KafkaTableOptions[]): 
   return idempotent === false || inFlightRequestsMax > 5 ? "its producer is not idempotent" : null;
 }
 
-/** Asks the table's cluster, and waits while that is unavailable. Returns a clause, or null if nothing is in the way. */
+/** A key is the id of its job, a dash and a random part. */
+export const newTransactionKey = (jobId: string, random: number): string =>
+  `${jobId}-${Math.floor(random * 2 ** 32).toString(16)}`;
+
+export interface NewTransaction {
+  readonly key: string;
+  /** Whether the job with this id is known to have ended. */
+  readonly hasEnded: (jobId: string) => boolean;
+}
+
+/**
+ * Asks the table's cluster, and waits while that is unavailable. Returns a clause, or null if nothing is in the way. In
+ * that case, it has also aborted the transactions that ended jobs have left open.
+ */
 export async function clusterObstacle(
   { properties, topics }: KafkaTableOptions,
-  key: string,
+  { hasEnded, key }: NewTransaction,
   host: Pick<ConnectorHost, "login" | "timers" | "warn">,
   signal: AbortSignal,
 ): Promise<string | null> {
@@ -39,12 +52,31 @@ export async function clusterObstacle(
   const watch = new ClusterWatch(properties, host);
   for (;;) {
     try {
-      return await watch.during(permissionObstacle(admin, topic, defaultTransactionalId(topic, key), signal));
+      const obstacle = await watch.during(permissionObstacle(admin, topic, defaultTransactionalId(topic, key), signal));
+      if (obstacle === null) await watch.during(abortLeftOvers(admin, hasEnded, signal));
+      return obstacle;
     } catch (error) {
       if (!(error instanceof KafkaError) || !error.retriable) throw error;
       await sleep(host.timers, retryMs, signal);
       signal.throwIfAborted();
     }
+  }
+}
+
+/**
+ * A job that ends during an outage cannot abort its transaction. Its successor has another transactional id, so readers
+ * would wait for the transaction's timeout.
+ */
+async function abortLeftOvers(admin: Admin, hasEnded: NewTransaction["hasEnded"], signal: AbortSignal): Promise<void> {
+  try {
+    for (const { transactionalId } of await admin.listTransactions({ states: ["Ongoing"] }, { signal })) {
+      const jobId = /-sql-(\w+)-[\da-f]+$/.exec(transactionalId)?.[1];
+      if (jobId !== undefined && hasEnded(jobId)) await admin.fenceProducer(transactionalId, { signal });
+    }
+  } catch (error) {
+    // One broker that is down, or another user's transaction, must not keep the job from starting.
+    if (!(error instanceof KafkaError)) throw error;
+    signal.throwIfAborted();
   }
 }
 
