@@ -47,8 +47,9 @@ export function outboxRelayConfig(name: string, url: string): Record<string, str
 
 function settingOf(name: string, parameter: string, value: string): [string, string] {
   if (parameter === "resume") {
-    if (value !== "slot") throw new Error(`the outbox ${name} has resume=${value}; the only value is slot`);
-    return ["offset.mismatch.strategy", "trust_slot"];
+    if (value !== "slot" && value !== "offset")
+      throw new Error(`the outbox ${name} has resume=${value}; use offset or slot`);
+    return ["offset.mismatch.strategy", `trust_${value}`];
   }
   if (parameter === "skip") return ["blumfeld.outbox.skip.ids", value];
   if (tlsParameters.includes(parameter)) return [`database.${parameter}`, value];

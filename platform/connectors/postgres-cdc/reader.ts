@@ -18,7 +18,7 @@ import {
 import { Database, endClient, type Session } from "./base/database.ts";
 import { FollowedHistory, type History } from "./base/history.ts";
 import { readPosition, type StoredPosition, snapshotOffset } from "./base/position.ts";
-import { isOn, outboxOf, publicationOf, valueModes } from "./base/settings.ts";
+import { isConfirmed, isOn, outboxOf, publicationOf, valueModes } from "./base/settings.ts";
 import { TypeCatalog } from "./base/type-catalog.ts";
 import { KnownKeys } from "./catalog/known-keys.ts";
 import { readPublication } from "./catalog/publication.ts";
@@ -30,12 +30,20 @@ import { Outbox } from "./reading/outbox.ts";
 import { preparePublication, startPolling, tablesToPublish } from "./reading/publishing.ts";
 import { tableRecordsOf } from "./reading/read-again.ts";
 import { chosenTables, type Running } from "./reading/running.ts";
+import { SentMark } from "./reading/sent-mark.ts";
 import { noticeSetup } from "./reading/setup-notices.ts";
 import { type CreatedSlot, createSlot, type SlotFacts, slotFacts } from "./reading/slot.ts";
 import { locksAtOnce, TableAltered } from "./reading/snapshot-guard.ts";
 import { readFirst } from "./reading/snapshots.ts";
 import { PostgresSource } from "./reading/source.ts";
-import { lossOf, type StartFacts, type StartPlan, startPlan } from "./reading/start-plan.ts";
+import {
+  isOffsetTrusted,
+  isSlotTrusted,
+  lossOf,
+  type StartFacts,
+  type StartPlan,
+  startPlan,
+} from "./reading/start-plan.ts";
 import { TableWatch } from "./reading/table-watch.ts";
 import { slotCheckMs, Upkeep } from "./reading/upkeep.ts";
 
@@ -129,7 +137,8 @@ export class PostgresReader implements ChangeReader {
       return;
     }
     const outbox = outboxOf(config);
-    const outboxTable = outbox && new Outbox(session, outbox);
+    const outboxTable = outbox && new Outbox(session, outbox, run.from);
+    if (outboxTable !== null) records.positions.push(() => outboxTable.position());
     await outboxTable?.create();
     const publication = await readPublication(session, publicationOf(config));
     const tables = await tablesToPublish(running, publication);
@@ -146,7 +155,13 @@ export class PostgresReader implements ChangeReader {
     await preparePublication(running, publication, tables);
     const slot = await slotFacts(session, this.#slot);
     const sender = (await outboxTable?.sender()) ?? null;
-    const plan = await this.#plan(running, watch, { stored, slot, sender });
+    const sentMark =
+      outbox?.hasRecords && isConfirmed(config) ? new SentMark(session, outbox.table, running.logger) : null;
+    const sentSlot = (await sentMark?.open(slot)) ?? slot;
+    const plan = await this.#plan(running, watch, { stored, slot, sentSlot, sender });
+    const skipsSent = plan.slot === "keep" && sentSlot !== slot && isSlotTrusted(config);
+    if (skipsSent) await sentMark?.skipTo(this.#slot, sentSlot!);
+    else if (plan.slot !== "keep" || isOffsetTrusted(config)) await sentMark?.reset();
     // A new slot lacks the waiting rows, so no relay may continue there until their snapshot is complete.
     if (sender !== null && plan.slot !== "keep") await outboxTable?.setSender(null);
     if (plan.isFollowed) await noticeSetup(running);
@@ -159,6 +174,7 @@ export class PostgresReader implements ChangeReader {
 
     let from: StoredPosition | null = stored;
     if (plan.reads === "snapshot") {
+      await outboxTable?.onSnapshot(publicationOf(config));
       await sleep(systemTimers, Number(config["snapshot.delay.ms"] ?? 0), signal);
       // Any further command on the slot's connection ends the export of its snapshot.
       const endExport = async () => this.#replication?.query("IDENTIFY_SYSTEM");
@@ -193,8 +209,7 @@ export class PostgresReader implements ChangeReader {
       from,
       offset: run.from,
       onStream: (stream, changes) => {
-        const upkeep = new Upkeep(running, stream, changes, watch);
-        upkeep.hasSnapshot = plan.reads === "snapshot";
+        const upkeep = new Upkeep(running, stream, changes, { watch, outbox: outboxTable, sentMark });
         this.#upkeep = upkeep;
         return () => upkeep.work();
       },
@@ -205,10 +220,10 @@ export class PostgresReader implements ChangeReader {
   async #plan(
     running: Running,
     watch: TableWatch,
-    { sender, slot, stored }: Required<Pick<StartFacts, "sender" | "slot" | "stored">>,
+    { sender, sentSlot, slot, stored }: Required<Pick<StartFacts, "sender" | "sentSlot" | "slot" | "stored">>,
   ): Promise<StartPlan & { readonly loss: string | null; readonly history: History | null }> {
     const { config, resyncs } = running;
-    const facts = { config, stored, slot, sender, hasStarted: this.#hasStarted };
+    const facts = { config, stored, slot, sentSlot, sender, hasStarted: this.#hasStarted };
     // Whether the slot is used at all does not depend on a loss, at which this plan does not fail.
     const usual = startPlan({ ...facts, isAutomatic: true });
     const advice =

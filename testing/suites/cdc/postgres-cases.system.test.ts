@@ -8,9 +8,12 @@ import { Producer } from "@blumfeld/client";
 import type { Config } from "@blumfeld/connect";
 import { sourceSamples } from "@blumfeld/connect/service/sample-records.ts";
 import { checkPostgres, postgresCdc } from "@blumfeld/connectors/postgres-cdc";
+import { Database } from "@blumfeld/connectors/postgres-cdc/base/database.ts";
+import { outboxOf, publicationOf } from "@blumfeld/connectors/postgres-cdc/base/settings.ts";
+import { Outbox } from "@blumfeld/connectors/postgres-cdc/reading/outbox.ts";
 import { startBroker } from "blumfeld";
 import type pg from "pg";
-import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { type Fields, PostgresRuns, run, shown } from "../../commands/compat/cdc/postgres-runs.ts";
 import { databasePassword } from "../../commands/compat/connect/databases.ts";
 import { silentLogger } from "../../support/connect/connector-lab.ts";
@@ -223,6 +226,43 @@ describe("PostgresCdc on a real database", { timeout: 360_000 }, () => {
     stop.abort();
     await task.close?.();
     expect(await count()).toBe(0);
+  });
+
+  test("the rows that an outbox's snapshot has sent are deleted by a later run", async () => {
+    await client.query("CREATE TABLE early (id int PRIMARY KEY); INSERT INTO early VALUES (1)");
+    const config = configOf("early", "public.early", { "blumfeld.outbox.table": "public.early" });
+    const { offsets, records } = await run(config);
+    expect(shown(records)).toEqual(["r 1"]);
+    const session = await new Database(config).connect();
+    onTestFinished(() => session.close());
+    const outbox = new Outbox(session, outboxOf(config)!, offsets[0]!.offset);
+    for (const _round of ["look", "delete"]) expect(await outbox.clean(2n ** 62n, publicationOf(config))).toBeNull();
+    expect((await client.query("SELECT id FROM early")).rows).toEqual([]);
+  });
+
+  test("an outbox's events that the cluster has lost are sent again or skipped, as the user says", async () => {
+    vi.stubEnv("BLUMFELD_HOUSEKEEPING_MS", "");
+    onTestFinished(() => void vi.unstubAllEnvs());
+    const settings = { "blumfeld.outbox.table": "public.events", "blumfeld.outbox.format": "records" };
+    const config = configOf("events", "public.events", settings);
+    const trusting = (what: string) => ({ ...config, "offset.mismatch.strategy": `trust_${what}` });
+    const send = (topic: string) =>
+      client.query("INSERT INTO events (topic, headers, timestamp_ms) VALUES ($1, '[]', 0)", [topic]);
+    const topicsOf = ({ records }: Awaited<ReturnType<typeof run>>) => records.map(({ topic }) => topic);
+    const first = await run(config, [], 1);
+    // `run` stores offsets only at its end, so the relay cannot open its table by itself.
+    await client.query(`ALTER TABLE events DROP CONSTRAINT relay_has_not_started;
+      COMMENT ON TABLE events IS 'Sent by the Blumfeld relay ${config["topic.prefix"]}'`);
+    await send("kept");
+    const { offsets: copied } = await run(config, first.offsets);
+    await send("lost");
+    await send("lost");
+    expect(topicsOf(await run(config, copied))).toEqual(["lost", "lost"]);
+    await client.query("DELETE FROM events");
+    await expect(run(config, copied)).rejects.toThrow("The database still has them");
+    expect(topicsOf(await run(trusting("offset"), copied))).toEqual(["lost", "lost"]);
+    await send("new");
+    expect(topicsOf(await run(trusting("slot"), copied))).toEqual(["new"]);
   });
 
   test("an outbox of rows that has lost its slot stops and keeps its rows, also with automatic resyncs", async () => {

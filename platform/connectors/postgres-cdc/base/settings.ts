@@ -198,7 +198,7 @@ export const postgresSettings = definePluginSettings({
   ),
   "offset.mismatch.strategy": pluginSetting(
     string("no_validation", low, oneOfAnyCase("no_validation", "trust_offset", "trust_slot", "trust_greater_lsn")),
-    "What happens if the slot is ahead of the stored offset. trust_slot, trust_greater_lsn: the connector continues at the slot. Otherwise it treats the changes between them as lost.",
+    "What happens if the slot is ahead of the stored offset. trust_slot, trust_greater_lsn: the connector continues at the slot. Otherwise it treats the changes between them as lost. With trust_offset, the relay of an outbox sends the events again that its cluster has lost.",
     replication("Offset mismatch strategy"),
   ),
   "money.fraction.digits": pluginSetting(

@@ -84,6 +84,8 @@ export interface ChangeStreamOptions {
 const recordBytes = 1000;
 
 export class ChangeStream {
+  /** The commit of the newest row that was inserted into the outbox; 0 before the first. */
+  outboxEventLsn = 0n;
   readonly #options: ChangeStreamOptions;
   readonly #messages: LogicalMessages;
   readonly #notices: Notices;
@@ -409,6 +411,7 @@ export class ChangeStream {
     const { queue, snapshot } = this.#options;
     const { isChosen, isOutbox, table } = relation;
     let room: Promise<void> | null = null;
+    if (isOutbox && op === "c") this.outboxEventLsn = this.#transaction?.finalLsn ?? lsn;
     if (isChosen && !(isOutbox && op === "d")) {
       const made = this.#recordsOf({
         op,

@@ -1,5 +1,6 @@
 // Creates an outbox table, and keeps it small: deletes its rows once their records are in Kafka.
 
+import type { Position } from "@blumfeld/connect";
 import { counted, someOf } from "@blumfeld/core/base";
 import type { Session } from "../base/database.ts";
 import { parseLsn } from "../base/lsn.ts";
@@ -47,12 +48,6 @@ type OutboxRow = {
   readonly logged: string | null;
 };
 
-export interface CleaningFacts {
-  readonly publication: string;
-  /** Whether this run has begun with a snapshot. */
-  readonly hasSnapshot: boolean;
-}
-
 export class Outbox {
   readonly #settings: OutboxSettings;
   #mayBeClosed: boolean;
@@ -63,16 +58,31 @@ export class Outbox {
    * position.
    */
   #seen: { readonly rows: readonly OutboxRow[]; readonly lsn: bigint } | null = null;
-  /** The result of `publishedSince` at this run's first cleaning. */
-  #firstPublished: string | null | undefined;
+  /** The result of `publishedSince` at the last snapshot. Null if none is known. */
+  #publishedAtSnapshot: string | null;
   #notice: string | null = null;
 
-  constructor(session: Session, settings: OutboxSettings) {
+  constructor(session: Session, settings: OutboxSettings, from: Position | null = null) {
     const [namespace, name] = settings.table.split(".");
     this.#settings = settings;
+    this.#publishedAtSnapshot = typeof from?.outbox_published === "string" ? from.outbox_published : null;
     this.#mayBeClosed = settings.hasRecords;
     this.#session = session;
     this.#table = `${quoted(namespace!)}.${quoted(name!)}`;
+  }
+
+  /** What the connector's offsets keep for the next run. */
+  position(): Position {
+    return this.#publishedAtSnapshot === null ? {} : { outbox_published: this.#publishedAtSnapshot };
+  }
+
+  /** Call this before a snapshot, which also sends the rows from before the publication. */
+  async onSnapshot(publication: string): Promise<void> {
+    const [found] = await this.#session.query(`SELECT xid::text AS xid FROM (${publishedSince}) AS published`, [
+      this.#table,
+      publication,
+    ]);
+    this.#publishedAtSnapshot = found?.xid ?? null;
   }
 
   /** Creates the table, unless it exists. */
@@ -119,7 +129,7 @@ export class Outbox {
    * Deletes rows whose records are in Kafka. Call this from time to time; `storedLsn` is the place in the write-ahead log up to which Kafka has everything.
    * Returns a notice if rows stay because the connector has never got them, and otherwise null.
    */
-  async clean(storedLsn: bigint, { hasSnapshot, publication }: CleaningFacts): Promise<string | null> {
+  async clean(storedLsn: bigint, publication: string): Promise<string | null> {
     if (this.#seen !== null) {
       if (storedLsn < this.#seen.lsn) return this.#notice;
       const { rows } = this.#seen;
@@ -139,9 +149,8 @@ export class Outbox {
       [this.#table, publication],
     );
     // A snapshot has sent the rows from before the publication, unless the table has joined that anew since.
-    if (this.#firstPublished === undefined) this.#firstPublished = await this.#publishedXid(publication);
     const isSent = ({ logged, published }: OutboxRow): boolean =>
-      logged === "true" || (hasSnapshot && published !== null && published === this.#firstPublished);
+      logged === "true" || (published !== null && published === this.#publishedAtSnapshot);
     const open = all.filter(({ id }) => !this.#settings.skippedIds.includes(id));
     this.#notice = unsentNotice(
       this.#settings.table,
@@ -152,14 +161,6 @@ export class Outbox {
     const [now] = await this.#session.query<{ lsn: string }>("SELECT pg_current_wal_insert_lsn() AS lsn");
     this.#seen = { rows, lsn: parseLsn(now!.lsn) };
     return this.#notice;
-  }
-
-  async #publishedXid(publication: string): Promise<string | null> {
-    const [found] = await this.#session.query(`SELECT xid::text AS xid FROM (${publishedSince}) AS published`, [
-      this.#table,
-      publication,
-    ]);
-    return found?.xid ?? null;
   }
 }
 
@@ -174,6 +175,6 @@ function unsentNotice(table: string, rows: readonly OutboxRow[]): string | null 
   );
   return (
     `The outbox ${table} has ${counted(rows.length, "row")} from a time when its publication lacked the table, as after a restore of a dump: ${ids}. ` +
-    "The relay keeps these rows, because it has not sent them, unless its first snapshot did. Once the publication has the table, delete them, and insert those again that their topics lack."
+    "The relay keeps these rows, because it may not have sent them. Once the publication has the table, delete them, and insert those again that their topics lack."
   );
 }

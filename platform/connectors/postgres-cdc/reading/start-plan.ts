@@ -25,11 +25,15 @@ export interface StartFacts {
   readonly fork?: string | null;
   /** The relay that has sent the outbox's events so far, if any has. */
   readonly sender?: string | null;
+  /** For an outbox: the slot as it would be if everything that was sent had been confirmed. */
+  readonly sentSlot?: SlotFacts | null;
 }
 
 /** An outbox's rows are events, so reading its table again is no repair: the table has lost some, and others were sent. */
 const relayBehindSlot =
   "This cluster lacks the outbox's events in between, as it does after a restore or a forced switch. To continue after them, apply the outbox's URL with ?resume=slot (offset.mismatch.strategy=trust_slot), and remove that once events arrive again";
+const relayBehindSent =
+  "this cluster lacks events that the relay has sent, as it does after a restore or a forced switch. The database still has them. To send them again, apply the outbox's URL with ?resume=offset (offset.mismatch.strategy=trust_offset); a handler that has had one before then gets it twice. To continue without them, use ?resume=slot. Remove the parameter once events arrive again";
 const relayWithoutSlot =
   "Stop the relay, delete the rows of the outbox table that their topics have already, drop its slot if it has one, delete the relay's offsets and start it again. It then sends the remaining rows, but not in the order of their commits";
 const resumeStep =
@@ -51,6 +55,7 @@ export function startPlan({
   hasStarted,
   isAutomatic = false,
   sender = null,
+  sentSlot = null,
   slot,
   stored,
 }: StartFacts): StartPlan {
@@ -79,6 +84,8 @@ export function startPlan({
   if (isNew) return { reads: "log", isFollowed, slot: created };
 
   const loss = fork ?? lossOf(config, slot, stored);
+  const lacksSent = loss === null && sentSlot !== null && lossOf(config, sentSlot, stored) !== null;
+  if (lacksSent && !isAutomatic && !isOffsetTrusted(config)) throw new Error(relayBehindSent);
   if (loss === null) return { reads: "log", isFollowed, slot: "keep" };
   const renewed = { isFollowed, slot: slot === null ? "create" : "replace" } as const;
   if (isAutomatic) return { reads: "log", ...renewed };
@@ -105,6 +112,9 @@ function checkSlot({ database, plugin }: SlotFacts, name: string, wanted: string
 
 export const isSlotTrusted = (config: Config): boolean =>
   /^\s*trust_(slot|greater)/i.test(config["offset.mismatch.strategy"] ?? "");
+
+export const isOffsetTrusted = (config: Config): boolean =>
+  /^\s*trust_offset/i.test(config["offset.mismatch.strategy"] ?? "");
 
 /** Why the replication slot no longer has all changes after the stored offset. Null if it has them. */
 export function lossOf(config: Config, slot: SlotFacts | null, stored: StoredPosition): string | null {

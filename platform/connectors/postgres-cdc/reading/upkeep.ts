@@ -4,13 +4,14 @@ import type { TaskReport } from "@blumfeld/connect";
 import { housekeepingMs } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
 import { heartbeatRecord, positionRecord } from "../../cdc/index.ts";
-import { isConfirmed, outboxOf, publicationOf } from "../base/settings.ts";
+import { isConfirmed, publicationOf } from "../base/settings.ts";
 import type { ReplicationStream } from "../replication/replication-stream.ts";
 import type { ChangeStream } from "./change-stream.ts";
 import { CheckPace } from "./check-pace.ts";
 import { checkKeptLog, keptLogReport } from "./kept-log.ts";
-import { Outbox } from "./outbox.ts";
+import type { Outbox } from "./outbox.ts";
 import type { Running } from "./running.ts";
+import { type SentMark, sentKeptMs } from "./sent-mark.ts";
 import { noticeSetup } from "./setup-notices.ts";
 import { type SlotFacts, slotFacts } from "./slot.ts";
 import type { TableWatch } from "./table-watch.ts";
@@ -25,15 +26,20 @@ const outboxCheckMs = 5000;
  */
 const waitingMax = 1000;
 
+export interface UpkeepParts {
+  readonly watch: TableWatch;
+  readonly outbox: Outbox | null;
+  readonly sentMark: SentMark | null;
+}
+
 export class Upkeep {
-  /** Whether the run has begun with a snapshot. */
-  hasSnapshot = false;
   readonly #running: Running;
   readonly #stream: ReplicationStream;
   readonly #changes: ChangeStream;
   readonly #watch: TableWatch;
   readonly #slot: string;
   readonly #outbox: Outbox | null;
+  readonly #sentMark: SentMark | null;
   readonly #isConfirmed: boolean;
   readonly #dueMs = new Map<string, number>();
   readonly #paces = {
@@ -48,20 +54,21 @@ export class Upkeep {
   #storedLsn = 0n;
   #isWorking = false;
 
-  constructor(running: Running, stream: ReplicationStream, changes: ChangeStream, watch: TableWatch) {
-    const { config, session } = running;
+  constructor(running: Running, stream: ReplicationStream, changes: ChangeStream, parts: UpkeepParts) {
+    const { config } = running;
     this.#running = running;
     this.#stream = stream;
     this.#changes = changes;
-    this.#watch = watch;
+    this.#watch = parts.watch;
     this.#placedLsn = changes.startLsn;
     this.#dueMs.set("setup", performance.now() + housekeepingMs(systemTimers, setupCheckMs));
     this.#slot = config["slot.name"] ?? "debezium";
-    const outbox = outboxOf(config);
     this.#isConfirmed = isConfirmed(config);
     const answerMs = Number(config["status.update.interval.ms"] ?? 10_000);
     this.#silenceMsMax = Math.max(Number(config["connection.validation.timeout.ms"] ?? 60_000), 3 * answerMs);
-    this.#outbox = outbox === null ? null : new Outbox(session, outbox);
+    this.#outbox = parts.outbox;
+    this.#sentMark = parts.sentMark;
+    stream.confirmsLate = parts.sentMark !== null;
   }
 
   /**
@@ -73,6 +80,8 @@ export class Upkeep {
     // ends the connection (wal_sender_timeout).
     if (this.#isDue("status", Number(config["status.update.interval.ms"] ?? 10_000))) this.#stream.sendStatus(true);
     this.#checkSilence();
+    const oldLsn = this.#sentMark?.takeConfirmable(performance.now(), housekeepingMs(systemTimers, sentKeptMs)) ?? null;
+    if (oldLsn !== null) this.#stream.confirm(oldLsn);
     if (this.#isWorking) return;
     this.#isWorking = true;
     try {
@@ -85,10 +94,8 @@ export class Upkeep {
       // The tables come first, or a new one would be reported as missing from a publication that it is about to join.
       await this.#checkIfDue("setup", () => this.#checkTables().then(() => noticeSetup(this.#running)));
       await this.#outbox?.open(this.#storedLsn);
-      if (this.#outbox !== null && this.#isDue("outbox", housekeepingMs(systemTimers, outboxCheckMs))) {
-        const facts = { publication: publicationOf(config), hasSnapshot: this.hasSnapshot };
-        this.#running.notices.set("outbox", await this.#outbox.clean(this.#storedLsn, facts));
-      }
+      if (this.#outbox !== null && this.#isDue("outbox", housekeepingMs(systemTimers, outboxCheckMs)))
+        this.#running.notices.set("outbox", await this.#outbox.clean(this.#storedLsn, publicationOf(config)));
     } finally {
       this.#isWorking = false;
     }
@@ -149,7 +156,8 @@ export class Upkeep {
   /** Called when Kafka has stored all commits before this LSN. */
   onStored(commitLsn: bigint): void {
     this.#storedLsn = commitLsn;
-    if (this.#isConfirmed) this.#stream.confirm(this.#storedLsn);
+    if (this.#sentMark !== null) this.#sentMark.onStored(commitLsn, this.#changes.outboxEventLsn, performance.now());
+    else if (this.#isConfirmed) this.#stream.confirm(commitLsn);
   }
 
   report(): TaskReport {

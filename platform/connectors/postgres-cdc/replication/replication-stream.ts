@@ -23,6 +23,8 @@ const headerLength = 25;
 const idleCheckMs = 10;
 
 export class ReplicationStream {
+  /** Whether the connector confirms positions only minutes after it has stored them. */
+  confirmsLate = false;
   /** Called in order with the messages, when the server says that it has sent all commits before this LSN. */
   onKeepalive: (lsn: bigint) => void = () => {};
   readonly #client: Client;
@@ -112,12 +114,12 @@ export class ReplicationStream {
   }
 
   /** Tells the server that the connector is alive. With `wantsAnswer`, the server answers with the position at which its write-ahead log ends now. */
-  sendStatus(wantsAnswer: boolean): void {
+  sendStatus(wantsAnswer: boolean, doneLsn = this.#doneLsn): void {
     const status = Buffer.alloc(34);
     status.write("r", 0);
     status.writeBigInt64BE(this.#receivedLsn > this.#doneLsn ? this.#receivedLsn : this.#doneLsn, 1);
-    status.writeBigInt64BE(this.#doneLsn, 9);
-    status.writeBigInt64BE(this.#doneLsn, 17);
+    status.writeBigInt64BE(doneLsn, 9);
+    status.writeBigInt64BE(doneLsn, 17);
     status.writeBigInt64BE(BigInt(Date.now()) * 1000n - timeUsOf(0n), 25);
     status.writeUInt8(wantsAnswer ? 1 : 0, 33);
     this.#connection.sendCopyFromChunk(status);
@@ -176,7 +178,8 @@ export class ReplicationStream {
       const lsn = chunk.readBigInt64BE(1);
       if (lsn > this.#receivedLsn) this.#receivedLsn = lsn;
       this.onKeepalive(lsn);
-      if (chunk[17] === 1) this.sendStatus(false);
+      // A server that shuts down waits until all that it has sent is confirmed. Without such a position, received is enough.
+      if (chunk[17] === 1) this.sendStatus(false, this.confirmsLate ? 0n : this.#doneLsn);
     }
     return null;
   }
