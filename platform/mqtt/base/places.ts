@@ -17,6 +17,8 @@ export class Places {
   readonly all: Place[] = [];
   /** Returns what the gateway knows of a topic. The feed sets this. */
   logOf: (topic: string) => LogIdentity | null = () => null;
+  /** Called when clients have received records from this offset on that the partition no longer has. */
+  onDiverged: (place: Place, offset: number) => void = () => {};
   /** For each partition, the id of the topic that its positions belong to. The metadata may already name a newer one. */
   readonly readIds: string[] = [];
   readonly #byTopic = new Map<string, number[]>();
@@ -42,7 +44,9 @@ export class Places {
   /** Where a position of the topic that the feed reads continues in the topic that has its name now. */
   continued(place: number, offset: number, topicId: string = this.readIds[place]!): number {
     const { partition, topic } = this.all[place]!;
-    return continuedOffset({ topicId, partition, offset }, this.logOf(topic) ?? { id: "" }) ?? 0;
+    const continued = continuedOffset({ topicId, partition, offset }, this.logOf(topic) ?? { id: "" });
+    if (continued !== null && continued < offset && offset !== Infinity) this.onDiverged(this.all[place]!, continued);
+    return continued ?? 0;
   }
 
   stored(positions: Float64Array): StoredPositions {

@@ -43,17 +43,14 @@ export class Progress {
 
   /** Called when a partition continues at an earlier offset, for example because its topic was created again. Moves all later positions back to that offset. */
   rewind(place: number, offset: number): void {
-    const { sessions, state } = this.#gateway;
+    const { places, sessions, state } = this.#gateway;
     const lower = (positions: Float64Array | null): void => {
       if (positions !== null && (positions[place] ?? 0) > offset) positions[place] = offset;
     };
     lower(this.#written);
-    const sessionCount = [...sessions.values()].filter(({ positions }) => (positions?.[place] ?? 0) > offset).length;
-    if (sessionCount > 0)
-      this.#gateway.ports.logger.warn(
-        { ...this.#gateway.places.all[place], offset, sessionCount },
-        "sessions have received messages that their topic no longer has, as after a forced switch or a restore, and continue with its next message",
-      );
+    // A topic that was created again continues at 0.
+    if (offset > 0 && [...sessions.values()].some(({ positions }) => (positions?.[place] ?? 0) > offset))
+      places.onDiverged(places.all[place]!, offset);
     for (const session of sessions.values()) {
       lower(session.positions);
       lower(session.ahead);

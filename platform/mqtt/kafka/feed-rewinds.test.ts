@@ -13,7 +13,9 @@ function replacedBy(log: LogIdentity) {
   places.logOf = () => log;
   const rewind = vi.fn();
   const stored = () => places.stored(Float64Array.of(100)).messages![0];
-  return { ...feedRewinds(places, rewind), rewinds: rewind.mock.calls, stored };
+  const diverged: number[] = [];
+  places.onDiverged = (_, offset) => void diverged.push(offset);
+  return { ...feedRewinds(places, rewind), diverged, places, rewinds: rewind.mock.calls, stored };
 }
 
 test.each([
@@ -34,4 +36,15 @@ test.each([
   const { onGap, rewinds, stored } = replacedBy({ id: "b" });
   onGap({ ...partition, reason, offset: 100, nextOffset: 3 });
   expect([rewinds, stored()]).toEqual([wanted, after]);
+});
+
+test("a position beyond the end of a copy is reported, and one within it is not", () => {
+  const { diverged, onCopy, onGap, places } = replacedBy({ id: "b", ancestors: [{ id: "a", ends: [95] }] });
+  onCopy({ ...partition, topicId: "b" });
+  places.positionsOf({ messages: [95], "messages/a": [] });
+  places.positionsOf({ messages: [96], "messages/other": [] });
+  expect(diverged).toEqual([]);
+  places.positionsOf({ messages: [96], "messages/a": [] });
+  onGap({ ...partition, reason: "diverged", offset: 100, nextOffset: 90 });
+  expect(diverged).toEqual([95, 90]);
 });

@@ -17,6 +17,7 @@ export function feedRewinds(places: Places, rewind: Rewind): Required<Pick<Consu
     onGap({ nextOffset, partition, reason, topic }) {
       if (reason === "deleted") return;
       const place = places.numberOf(topic, partition);
+      if (reason === "diverged") places.onDiverged({ topic, partition }, nextOffset);
       rewind(place, nextOffset);
       if (reason === "recreated") places.readIds[place] = places.logOf(topic)?.id ?? "";
     },

@@ -7,6 +7,7 @@ import { defineService, type ServiceContext, ServiceRefused, type StartedService
 import { limits } from "../base/limits.ts";
 import { Places } from "../base/places.ts";
 import { Gateway, type GatewaySettings } from "../gateway/gateway.ts";
+import { DivergedNotices } from "../kafka/diverged-notices.ts";
 import { GatewayGroup } from "../kafka/gateway-group.ts";
 import { HistoryReader } from "../kafka/history-reader.ts";
 import { MessageFeed } from "../kafka/message-feed.ts";
@@ -54,6 +55,8 @@ async function start(context: Context): Promise<StartedService> {
     for (const repair of await createMessageTopics(context, rules.topics)) closers.push(() => repair.close());
     const own = settingsFrom(context, (await context.admin.describeCluster()).clusterId);
     const places = new Places();
+    const notices = new DivergedNotices(cluster, clock, logger);
+    places.onDiverged = (place, offset) => void notices.report(place, offset);
     const log = new MessageWriter(writer, { timers, logger });
     closers.push(() => log.close());
     const { name, retainedTopic, sessionsTopic, transactionalId } = own;

@@ -1,5 +1,6 @@
 // Notices, and how readers of topics find the gaps in their input. This entry loads neither HTTP nor the Kafka client.
 export { ConsumerWatch } from "./consumer-watch.ts";
+export * from "./copy-notice.ts";
 export { CrashWatch } from "./crash-watch.ts";
 export { DropNotice } from "./drop-notice.ts";
 export { divergedSubject, type GapReader, gapsBefore, raiseGap, topicOfGap } from "./gap-notices.ts";

@@ -1,4 +1,5 @@
 // Which topics of a cluster are copied.
+import { copyStateTopic } from "@blumfeld/service/notices";
 
 export interface Selection {
   /** Names, in which `*` stands for any text. Empty: all topics. */
@@ -9,7 +10,7 @@ export interface Selection {
 export const allTopics: Selection = { topics: [], excluded: [] };
 
 /** Where standbys and backups keep their status, notices and promotions. */
-export const stateTopic = "_standby";
+export const stateTopic = copyStateTopic;
 
 export const balancerTopic = "_balancer";
 

@@ -92,8 +92,6 @@ export interface StateValues {
   readonly shared: { readonly value: string };
 }
 
-export const noticeKey = (owner: string, subject: string): string => `notice/${owner} ${subject}`;
-
 export interface StateRecord {
   readonly key: string;
   /** Null deletes the key. */

@@ -6,11 +6,11 @@ import { type Admin, KafkaError } from "@blumfeld/client";
 import { OneAtATime } from "@blumfeld/core/base";
 import { silentLogger } from "@blumfeld/host/logging";
 import { systemClock } from "@blumfeld/host/process";
-import { type NoticeEntry, NoticeStore, type NoticeStoreOptions } from "@blumfeld/service/notices";
+import { copyNoticeKey, copyNoticeRecord, NoticeStore, type NoticeStoreOptions } from "@blumfeld/service/notices";
 import { readTable } from "@blumfeld/service/read-table";
 import type { CutObstacle } from "../base/cut-obstacles.ts";
 import { stateTopic } from "../base/selection.ts";
-import { noticeKey, type StateRecord, type StateValues, type StoredNotice } from "./records.ts";
+import type { StateRecord, StateValues, StoredNotice } from "./records.ts";
 
 type Tables = { readonly [Kind in keyof StateValues]: Map<string, StateValues[Kind]> };
 
@@ -33,12 +33,7 @@ export class StoredState {
   #offset = 0;
 
   constructor({ clock = systemClock, logger = silentLogger }: Partial<NoticeStoreOptions> = {}) {
-    // The notices keep the format of this topic, so that the commands of release 0.4 show and dismiss them too.
-    const recordOf = ({ name, owner, value }: NoticeEntry): StateRecord => ({
-      key: noticeKey(owner, name),
-      value: value && JSON.stringify({ ...value, owner }),
-    });
-    this.notices = new NoticeStore((_, entries) => this.store(entries.map(recordOf)), { clock, logger });
+    this.notices = new NoticeStore((_, entries) => this.store(entries.map(copyNoticeRecord)), { clock, logger });
   }
 
   noticesOf(owner: string): StoredNotice[] {
@@ -96,7 +91,7 @@ export class StoredState {
     }
     // An owner may have spaces, so the key alone does not tell where the subject begins.
     for (const owner of this.notices.owners) {
-      const prefix = noticeKey(owner, "");
+      const prefix = copyNoticeKey(owner, "");
       if (key.startsWith(prefix))
         this.notices.apply({ kind: "notice", owner, name: key.slice(prefix.length), value: null });
     }

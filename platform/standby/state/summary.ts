@@ -3,6 +3,7 @@
 // A *problem* is a warning that disappears when its cause does. A *notice* is a stored warning about a loss, which
 // stays until it is dismissed. The `owner` of both is the id of a standby's source cluster, or a backup's folder or
 // bucket.
+import { restoreOwner } from "@blumfeld/service/notices";
 import { type Problem, timeText } from "../base/failure.ts";
 import { type CopyStatus, isRunning } from "./records.ts";
 import type { StoredState } from "./stored-state.ts";
@@ -26,7 +27,7 @@ export interface CopySummary {
   readonly problems: readonly ShownProblem[];
 }
 
-export const restoreOwner = "restore";
+export { restoreOwner };
 
 /** Returns a summary for each standby and each backup, and one for restores if they have left notices. */
 export function summariesOf(state: StoredState, nowMs: number): CopySummary[] {
