@@ -87,6 +87,7 @@ export interface FollowPlan {
 }
 
 const pollWaitMs = 500;
+const connectingMsNoticed = 2000;
 const retryWaitMs = 500;
 const searchAwaitMs = 10;
 /** Without heartbeats, the position is stored this often. */
@@ -208,7 +209,13 @@ export class ChangeStreamFollower implements SourceTask {
   /** Connects, and throws if the deployment is not one whose change stream can be followed. */
   async #connect(): Promise<void> {
     // The driver connects by itself only once. If MongoDB was unavailable then, all later commands would fail.
-    await this.#client.connect();
+    const before = this.#statusText;
+    // The driver searches for 30 seconds by default, and the task must not look healthy for that long.
+    const timer = systemTimers.after(connectingMsNoticed, () => {
+      this.#statusText ??= `${waitingText}: MongoDB is unavailable (it has not responded yet); the task keeps trying`;
+    });
+    await this.#client.connect().finally(() => timer.cancel());
+    this.#statusText = before;
     const { maxWireVersion, msg, setName } = await this.#client.db("admin").command({ hello: 1 });
     // This is how a mongos, the router of a sharded cluster, identifies itself.
     const isRouter = msg === "isdbgrid";

@@ -191,10 +191,10 @@ test("a server without a replica set fails the task", async () => {
   await expect(runTask(server, null)).rejects.toThrow("without a replica set");
 });
 
-test("a task that starts while MongoDB is unavailable waits for it, and says so", async () => {
+test.each(["200", "600000"])("a task says that it waits for MongoDB, if a search may take %s ms", async (searchMs) => {
   await using server = await serverWith("a");
   server.isDown = true;
-  await using run = await startTask(server, null, { "mongodb.server.selection.timeout.ms": "200" });
+  await using run = await startTask(server, null, { "mongodb.server.selection.timeout.ms": searchMs });
   while (run.task.report?.().notice === null) await run.task.poll();
   expect(run.task.report?.().notice).toContain("MongoDB is unavailable");
   expect(waitReasonOf([{ trace: run.task.report!().notice }])).not.toBeNull();
