@@ -169,8 +169,12 @@ function rebuilt(parts: AdoptionParts, name: Name, entry: TableEntry): TableMeta
   const lost = `its files in ${entry.location} are missing`;
   if (parts.delivery.presence === "hidden")
     throw new TableProblem(`${lost}; allow the catalog's user to read the topic ${deliveryTopic}, which may have them`);
-  if (outline === null || entry.hasOtherWriters)
+  if (entry.hasOtherWriters)
     throw new TableProblem(`${lost}; put them back, or drop the table and fill it with a new connector or job`);
+  if (outline === null)
+    throw new TableProblem(
+      `${lost}, and a copy of release 0.4 lacks its definition. Put the files back. Or, if its topics still have all records, fill it again: run \`blum connector stop SINK\`, drop the table, run \`blum connector offsets SINK --reset\`, and resume the sink`,
+    );
   // No connector runs in a rehearsal, so the table would stay empty and look whole.
   if (tableOwners.identity.isRehearsal)
     throw new TableProblem(`${lost}; a primary would fill it again from its topics`);

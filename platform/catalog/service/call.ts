@@ -12,6 +12,7 @@ import {
 import { refusal } from "./errors.ts";
 import type { FileAccess } from "./file-access.ts";
 import type { Inheritance } from "./inheritance.ts";
+import type { SplitCommits } from "./split-commits.ts";
 import { type CatalogState, checkedName, dottedName, type Name } from "./state.ts";
 import type { TableOwners } from "./table-owners.ts";
 import type { Warehouse } from "./warehouse.ts";
@@ -22,6 +23,7 @@ export interface CatalogParts extends Pick<ServiceContext, "audit" | "rights" | 
   readonly tableOwners: TableOwners;
   readonly inheritance: Inheritance;
   readonly fileAccess: FileAccess;
+  readonly splitCommits: SplitCommits;
   /** Stores all of these records or none. */
   write(records: readonly TableRecord[]): Promise<void>;
 }

@@ -24,6 +24,7 @@ import { declareFileRoutes } from "./files/file-routes.ts";
 import { Inheritance } from "./inheritance.ts";
 import { namespaceRoutes } from "./namespace-routes.ts";
 import { catalogSettings } from "./settings.ts";
+import { SplitCommits } from "./split-commits.ts";
 import { CatalogState } from "./state.ts";
 import { hasSigningKey, signingKeyRecord } from "./table-keys.ts";
 import { type CatalogIdentity, TableOwners } from "./table-owners.ts";
@@ -111,6 +112,7 @@ async function start(context: Context): Promise<StartedService> {
   const fileAccess = new FileAccess({ clock, owners: context.owners, rights, state, tableOwners, warehouse });
   const parts: CatalogParts = {
     fileAccess,
+    splitCommits: new SplitCommits(clock),
     inheritance,
     tableOwners,
     audit: context.audit,

@@ -114,7 +114,8 @@ async function commit(call: Call, parts: CatalogParts) {
   const { requirements, updates } = checkedCommit(name, call.body<CommitRequest<Update>>());
   const actions = new Set(updates.map(({ action }) => String(action)));
   call.announce(state.has("table", name) ? "write" : "create", "table", name, [...actions].join(", "));
-  return storeTable(call, parts, await planCommit(parts, name, { requirements, updates }));
+  const store = async () => storeTable(call, parts, await planCommit(parts, name, { requirements, updates }));
+  return parts.splitCommits.watch(call.request, name, store);
 }
 
 /**

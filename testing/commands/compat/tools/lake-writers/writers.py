@@ -14,12 +14,12 @@ url = sys.argv.pop()
 catalog = RestCatalog("lake", uri=url)
 
 
-def connect():
+def connect(options=""):
     connection = duckdb.connect(config={"autoinstall_known_extensions": False})
     for name in ("httpfs", "avro", "iceberg"):
         package = importlib.resources.files(f"duckdb_extension_{name}")
         connection.load_extension(str(next(package.rglob("*.duckdb_extension"))))
-    connection.execute(f"ATTACH '' AS lake (TYPE iceberg, ENDPOINT '{url}', AUTHORIZATION_TYPE 'none')")
+    connection.execute(f"ATTACH '' AS lake (TYPE iceberg, ENDPOINT '{url}', AUTHORIZATION_TYPE 'none'{options})")
     return connection
 
 
@@ -97,6 +97,30 @@ class Writers(unittest.TestCase):
         sent = self.duck.execute("SELECT request.url FROM duckdb_logs_parsed('HTTP') WHERE request.type = 'POST'")
         commits = [target.split("/")[-1] for (target,) in sent.fetchall() if "/v1/" in target]
         self.assertCountEqual(commits, ["open", "archived"])
+
+    def test_a_split_transaction_is_never_half_committed_in_silence(self):
+        # Which table DuckDB commits first depends on the names.
+        for old, new in (("a1", "z1"), ("z2", "a2"), ("m3", "n3"), ("n4", "m4")):
+            self.create(old)
+            self.duck.execute("BEGIN")
+            self.create(new)
+            self.duck.execute(f"INSERT INTO lake.shop.{old} VALUES (2, 20)")
+            catalog.load_table(f"shop.{old}").append(rows((9, 90)))
+            with self.assertRaises(duckdb.Error) as refused:
+                self.duck.execute("COMMIT")
+            if catalog.table_exists(f"shop.{new}"):
+                self.assertIn(f"has just committed shop.{new}", str(refused.exception))
+
+    def test_without_staging_duckdb_commits_all_rows_or_none(self):
+        self.duck = connect(", STAGE_CREATE_TABLES false")
+        self.create("pending")
+        self.duck.execute("BEGIN")
+        self.create("done")
+        self.duck.execute("INSERT INTO lake.shop.pending VALUES (2, 20)")
+        catalog.load_table("shop.pending").append(rows((9, 90)))
+        self.assertRaisesRegex(duckdb.Error, "409|Conflict", self.duck.execute, "COMMIT")
+        self.expect("done")
+        self.expect("pending", (1, 10), (9, 90))
 
     def test_pyiceberg_changes_rows(self):
         first = rows((1, 10), (2, 20))
