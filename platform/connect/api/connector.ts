@@ -279,6 +279,11 @@ export interface SinkWorker {
 }
 
 export interface SinkTask {
+  /**
+   * True if the task has dropped records after a RetriableError, and has not stored any since. The worker then shows it
+   * as waiting, although its `put` succeeds.
+   */
+  readonly isRecovering?: boolean;
   /** Called when the task gets partitions, before their first records. */
   open?(partitions: readonly TopicPartition[]): Promise<void> | void;
   /**

@@ -48,6 +48,7 @@ const countingSink = defineSink({
   ...common,
   kind: "sink",
   name: "Counting",
+  ignoresRepeats: (config) => config.appends !== "true",
   startTask({ assignment, config, connector, notices, seek, worker }) {
     const state = sinks.get(connector) ?? { next: null, noticeCounts: [] };
     sinks.set(connector, state);
@@ -59,6 +60,7 @@ const countingSink = defineSink({
         if (records.length === 0 && state.next === null && config.asks === "true")
           unread.push(...(await worker!.hasUnread!(assignment())));
         for (const { offset } of records) {
+          if (config.dies === "true") throw new Error("the row was written, but the task has died");
           state.next = offset + 1;
           state.noticeCounts.push(notices!.list().length);
         }
@@ -257,3 +259,28 @@ test("a new sink has a notice before its first record if a topic of changes has 
   expect(sinks.get(name)!.noticeCounts).toEqual([1]);
   expect(await worker.notices(name)).toMatchObject([{ text: expect.stringContaining("offsets 0 to 1 of") }]);
 });
+
+test.each([
+  ["true", ["repeats"]],
+  ["false", undefined],
+])(
+  "a sink with appends=%s reports %j after an interruption, and nothing after a clean stop",
+  async (appends, wanted) => {
+    const name = `appends-${appends}`;
+    const config = { "connector.class": "Counting", topics: name, appends };
+    await admin.createTopic({ name, partitions: 1 });
+    await producer.send({ topic: name, value: "a" });
+    await using worker = await startWorker(name, { "offset.flush.interval.ms": "600000" });
+    const subjects = async () => (await worker.notices(name))?.map(({ subject }) => subject);
+    await worker.save(name, config);
+    await vi.waitFor(() => expect(sinks.get(name)?.next).toBe(1), soon);
+    await worker.save(name, { ...config, dies: "true" });
+    await vi.waitFor(async () => {
+      await producer.send({ topic: name, value: "b" });
+      expect((await worker.client.status(name)).tasks[0]?.state).toBe("FAILED");
+    }, soon);
+    expect(await subjects()).toBeUndefined();
+    await worker.save(name, config);
+    await expect.poll(subjects, soon).toEqual(wanted);
+  },
+);

@@ -21,6 +21,7 @@ export const fileStreamSink = defineSink({
     file.trim() === ""
       ? [{ setting: "file", kind: "worker", use: "is not set, so the worker's standard output is written" }]
       : [],
+  ignoresRepeats: () => false,
   start: () => sameTasks,
   async startTask({ settings: own }) {
     const file = own.get("file") ?? "";

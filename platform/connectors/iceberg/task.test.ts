@@ -91,6 +91,17 @@ test.each(requests.flatMap((request) => (["before", "after"] as const).map((when
   },
 );
 
+test("a task whose files cannot be written is recovering until it has committed their rows", async () => {
+  const { lab, worker } = await started();
+  lab.before(/^write/, outage);
+  await expect(worker.commit()).rejects.toThrow(RetriableError);
+  await worker.put();
+  await worker.commit([]);
+  expect([worker.task.isRecovering, await lab.ids()]).toEqual([true, [1]]);
+  await worker.put();
+  expect([worker.task.isRecovering, await lab.ids()]).toEqual([false, [1, 2, 3]]);
+});
+
 test("a task that ends after a lost acknowledgement leaves the files, and the next repeats nothing", async () => {
   const { lab, worker } = await started();
   lab.after(/^commit/, outage);

@@ -30,6 +30,7 @@ import { LogOrder, type PositionedRecord } from "./log-order.ts";
 import { QuietTurns } from "./quiet-turns.ts";
 import { appended, type Change, keyedChange } from "./records/change.ts";
 import { type DecodedJson, parsedValue } from "./records/decoded-json.ts";
+import { RefusedRecords } from "./refused-records.ts";
 import { router } from "./routes.ts";
 import { rowRemovals } from "./row-removals.ts";
 import { isKeyed } from "./settings.ts";
@@ -45,6 +46,8 @@ const heldBytesMax = 32 * mebibyte;
 class OffsetMismatch extends Error {}
 
 export class IcebergSinkTask implements SinkTask {
+  /** Set while the rows that an outage has dropped are read again, until some of them are committed. */
+  isRecovering = false;
   readonly #context: Context;
   readonly #lake: Lake;
   readonly #route: (record: SinkRecord) => readonly string[];
@@ -59,8 +62,7 @@ export class IcebergSinkTask implements SinkTask {
   #inputs = new Map<string, Input[]>();
   /** Null if rows are only appended, in any order. */
   readonly #logOrder: LogOrder | null;
-  /** The dead letters of this `put`. The offsets may pass a refused record only when its dead letter is stored. */
-  readonly #deadLetters: Promise<void>[] = [];
+  readonly #refused: RefusedRecords;
   /** Records that the worker could not convert, until their turn has come. */
   #skipped: Skipped[] = [];
   #state: "rewinding" | "writing" | "committing" = "rewinding";
@@ -79,6 +81,7 @@ export class IcebergSinkTask implements SinkTask {
     const cdcField = settings.get("iceberg.tables.cdc-field") ?? "";
     this.#context = context;
     this.#lake = lake;
+    this.#refused = new RefusedRecords(context);
     this.#route = router(context);
     this.#tableInputs = new TableInputs(context);
     this.#removalOf = rowRemovals(context);
@@ -115,7 +118,9 @@ export class IcebergSinkTask implements SinkTask {
     try {
       await this.#track(this.#step(records).catch((error: unknown) => this.#haltDamagedTables(error, records)));
     } catch (cause) {
+      const dropsRows = this.#state === "writing" && (records.length > 0 || this.#hasUncommitted);
       if (this.#state === "writing") this.#state = "rewinding";
+      this.isRecovering ||= dropsRows && cause instanceof LakeUnavailable;
       if (cause instanceof OffsetMismatch) return this.#onOffsetMismatch();
       if (cause instanceof LakeUnavailable) throw new RetriableError(cause.message, { cause });
       this.#hasFailed ||= !(cause instanceof RetriableError);
@@ -157,6 +162,7 @@ export class IcebergSinkTask implements SinkTask {
    * partition's new task has committed first, the table refuses this commit, and the records are read again.
    */
   async close(): Promise<void> {
+    this.isRecovering = false;
     if (this.#running.size > 0) return;
     try {
       if (this.#state !== "rewinding") await this.#track(this.#commit());
@@ -187,7 +193,9 @@ export class IcebergSinkTask implements SinkTask {
     if (this.#state === "rewinding") return this.#rewind(records);
     await this.#write(records);
     const isOverdue = [...this.#targets.values()].some(({ sink }) => sink.writer?.isOverdue);
-    if (isOverdue || this.#lake.clock.monotonicMs() >= this.#commitDueMs) await this.#commit();
+    // An early commit shows soon whether an outage is over.
+    const isTrial = this.isRecovering && this.#hasUncommitted;
+    if (isOverdue || isTrial || this.#lake.clock.monotonicMs() >= this.#commitDueMs) await this.#commit();
   }
 
   /** If the error comes from a table that lacks a file, the task rewinds and goes on without it. Others are thrown. */
@@ -214,6 +222,10 @@ export class IcebergSinkTask implements SinkTask {
 
   get #allInputs(): Input[] {
     return [...this.#inputs.values()].flat();
+  }
+
+  get #hasUncommitted(): boolean {
+    return this.#allInputs.some(({ position, stored }) => position !== stored);
   }
 
   #inputsOf(target: TargetTable): Input[] {
@@ -356,7 +368,7 @@ export class IcebergSinkTask implements SinkTask {
         input.position = record.original.offset + 1;
       }
     } finally {
-      await this.#awaitDeadLetters();
+      await this.#refused.stored();
     }
     // A truncate above may have cleared the tables' reports of skipped records. It does not repair the loss of those
     // that came after it, so they are reported again.
@@ -394,7 +406,7 @@ export class IcebergSinkTask implements SinkTask {
       return this.#route(record);
     } catch (error) {
       if (!(error instanceof DataError)) throw error;
-      this.#refuse(record, "any table", error);
+      this.#refused.add(record, "any table", error);
       return [];
     }
   }
@@ -491,10 +503,6 @@ export class IcebergSinkTask implements SinkTask {
     return target;
   }
 
-  get #isTolerant(): boolean {
-    return this.#context.config["errors.tolerance"]?.trim().toLowerCase() === "all";
-  }
-
   /**
    * Handles an error from applying a record. Only a DataError is the record's fault; all others are thrown again. A
    * table with keys may react by stopping until its source is read again, and then the task continues.
@@ -504,30 +512,7 @@ export class IcebergSinkTask implements SinkTask {
     const isStopped = this.#followedTopicOf(target, input)?.onRefused(positioned, error) ?? false;
     // Without `errors.tolerance=all`, refusing the record may fail the task. A stopped table needs the task to go on,
     // because later records repair it.
-    if (!isStopped || this.#isTolerant) this.#refuse(positioned.record, target.sink.name, error);
-  }
-
-  /**
-   * Sends a record to the dead letter queue. Without one, it skips the record or fails the task, as `errors.tolerance`
-   * says.
-   */
-  #refuse(record: SinkRecord, table: string, cause: DataError): void {
-    const { logger, report } = this.#context;
-    const { offset, partition, topic } = record.original;
-    const error = new DataError(
-      `the record ${topic}-${partition} at offset ${offset} does not fit ${table}: ${cause.message}`,
-    );
-    if (report === null && !this.#isTolerant) throw new RecordFailure(error.message);
-    if (report === null) return logger.warn({ error: error.message }, "a record was skipped");
-    const reported = report(record, error);
-    // `#awaitDeadLetters` throws its error. Until then it must not count as unhandled.
-    void Promise.allSettled([reported]);
-    this.#deadLetters.push(reported);
-  }
-
-  /** Waits until the dead letters so far are stored. */
-  async #awaitDeadLetters(): Promise<void> {
-    await Promise.all(this.#deadLetters.splice(0));
+    if (!isStopped || this.#refused.isTolerant) this.#refused.add(positioned.record, target.sink.name, error);
   }
 
   /**
@@ -537,7 +522,7 @@ export class IcebergSinkTask implements SinkTask {
    */
   async #commitTable(target: TargetTable): Promise<void> {
     const { clock } = this.#lake;
-    await this.#awaitDeadLetters();
+    await this.#refused.stored();
     await requireDeclaredColumns(this.#context);
     await target.seal(this.#inputsOf(target), clock.wallMs(), { isForced: true });
     const isCommitted = await target.commit(this.#inputsOf(target), clock.wallMs());
@@ -575,6 +560,7 @@ export class IcebergSinkTask implements SinkTask {
     this.#quietTurns.onLooked(due, clock.monotonicMs());
     // After a slow commit, the next would be due at once, and so each would have only the records of one `put`.
     this.#commitDueMs = Math.max(this.#commitDueMs, clock.monotonicMs() + this.#intervalMs / 2);
+    if (this.#hasUncommitted) this.isRecovering = false;
     const held = new Set(targets.flatMap(({ sink }) => [...sink.damage.heldInputs]));
     for (const input of inputs) if (!held.has(input.name)) input.stored = input.position;
     this.#context.requestCommit();

@@ -77,6 +77,15 @@ export const mongoSink = defineSink({
   settings: sinkSettings,
   validate: (settings, config) => [...uriProblems(...uriOf(config)), ...chainProblems(settings)],
   places: (config) => uriPlaces(...uriOf(config)),
+  ignoresRepeats(config) {
+    const hasOwnIds = !/^\s*$|BsonOid|\bUuidStrategy/i.test(config["document.id.strategy"] ?? "");
+    const writing = config["writemodel.strategy"] ?? "";
+    return (
+      Boolean(config["change.data.capture.handler"]) ||
+      /BusinessKey/i.test(writing) ||
+      (hasOwnIds && !/Insert/i.test(writing))
+    );
+  },
   start: () => sameTasks,
   startTask: async (context) => new (await import("./sink/task.ts")).MongoSinkTask(context),
 });

@@ -71,8 +71,10 @@ export class TaskRetrier {
     this.#control.waiting(`Has waited for the other system for more than ${slowCallMs / 1000} s.`);
   }
 
-  succeeded(): void {
+  /** `isOutageOver` is false if the call has only buffered records, which says nothing about the other system. */
+  succeeded(isOutageOver = true): void {
     this.#beganMs = null;
+    if (!isOutageOver) return;
     if (this.#retries.failureCount === 0 && !this.#isSlow) return;
     this.#isSlow = false;
     this.#retries.succeeded();

@@ -8,6 +8,7 @@
 
 import type { Message, PartitionOffset, Subscription } from "@blumfeld/client";
 import { OneAtATime } from "@blumfeld/core/base";
+import type { CrashWatch } from "@blumfeld/service/notices";
 import { RetriableError, type SinkTask } from "../../api/connector.ts";
 import type { TopicPartition } from "../../api/partition.ts";
 import type { SinkRecord } from "../../api/record.ts";
@@ -31,6 +32,8 @@ export interface SinkTaskParts extends RestoreParts {
   readonly counts: TaskCounts;
   /** How often the task's offsets are committed (`offset.flush.interval.ms`). */
   readonly commitIntervalMs: number;
+  /** For a sink in which a repeated record is stored twice. */
+  readonly crashWatch?: CrashWatch | undefined;
 }
 
 /**
@@ -57,6 +60,7 @@ export class SinkTaskRun {
   #failure: { readonly error: unknown } | null = null;
   /** The reports of refused records that are still being written, to the dead letter queue or the log. */
   readonly #reports = new Set<Promise<void>>();
+  #hasFailedFlush = false;
   /**
    * Why the report of a refused record could not be written. From then on, no offsets are committed: the sink may count the record as done, and after a commit
    * nobody would read it again.
@@ -221,6 +225,7 @@ export class SinkTaskRun {
     retrier.begin();
     try {
       for (const { message, reason } of batch.skipped) task.skipped?.(message, reason);
+      if (records.length > 0) this.#parts.crashWatch?.onResults();
       this.#isPutting = true;
       await task.put(records);
     } catch (error) {
@@ -231,7 +236,7 @@ export class SinkTaskRun {
     } finally {
       this.#isPutting = false;
     }
-    retrier.succeeded();
+    retrier.succeeded(!this.#hasFailedFlush && task.isRecovering !== true);
     if (batch.messageCount > 0) counts.onBatch(batch.messageCount, control.clock.monotonicMs() - beganMs);
     counts.written += records.length;
     counts.active += batch.messageCount;
@@ -302,11 +307,14 @@ export class SinkTaskRun {
   async #commit(): Promise<void> {
     const { consumer, control, counts, retrier, watch } = this.#parts;
     const current = this.#offsets.current();
+    if (current.size === 0) this.#hasFailedFlush = false;
     if (current.size === 0 || this.#task === null) return;
     let provided: ReadonlyMap<TopicPartition, number>;
     try {
       provided = await flushed(this.#task, current);
+      this.#hasFailedFlush = false;
     } catch (error) {
+      this.#hasFailedFlush = true;
       counts.onOffsetCommit(false, 0);
       control.logger.error({ ...control.id, err: error }, "the flush has failed; the records are read again");
       this.#rewind();
@@ -325,13 +333,17 @@ export class SinkTaskRun {
         "the task has given offsets that it cannot commit",
       );
     this.#proofs.onFlushed(current, provided);
-    if (offsets.size === 0) return;
+    const isComplete = [...current].every(([partition, offset]) => provided.get(partition) === offset);
+    // A `put` that has failed may have written a part of its records.
+    const covering = isComplete && (this.#batch?.messageCount ?? 0) === 0 ? this.#parts.crashWatch : undefined;
+    if (offsets.size === 0) return covering?.onStored();
     const beganMs = control.clock.monotonicMs();
     try {
       await consumer.commit(
         [...offsets].map(([place, offset]) => ({ ...place, offset, metadata: watch.commitMetadataOf(place) })),
       );
       this.#offsets.committed(offsets);
+      covering?.onStored();
       counts.active = 0;
       counts.onOffsetCommit(true, control.clock.monotonicMs() - beganMs);
     } catch (error) {

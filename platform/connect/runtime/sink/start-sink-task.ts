@@ -5,7 +5,7 @@ import { javaRegExp } from "@blumfeld/core/java";
 import { offsetsRetentionMs } from "@blumfeld/core/model";
 import { problem, SettingsRefused } from "@blumfeld/core/settings";
 import { isBesideBroker, removePredecessors } from "@blumfeld/service";
-import { ConsumerWatch } from "@blumfeld/service/notices";
+import { ConsumerWatch, CrashWatch } from "@blumfeld/service/notices";
 import type { SinkConnector, SinkTaskContext } from "../../api/connector.ts";
 import type { SettingsOf } from "../../api/settings.ts";
 import { sinkConnectorSettings } from "../../settings/connector-settings.ts";
@@ -69,7 +69,11 @@ export async function runSinkTask(start: SinkTaskStart, control: TaskControl): P
     closers.add(() => consumer.close());
     const retrier = new TaskRetrier(control, settings.get("blumfeld.task.retry.timeout.ms"));
     closers.add(() => retrier.close());
+    const appends = connector.ignoresRepeats?.(config) === false;
+    const crashWatch = appends ? new CrashWatch(notices, inputMarks, `task-${id.task}`) : undefined;
+    await crashWatch?.onStart("A sink that upserts by a key stores a repeated record only once.");
     const run = new SinkTaskRun({
+      crashWatch,
       control,
       consumer,
       watch,
