@@ -294,6 +294,11 @@ export class FailedMessages {
     const headers = failureHeaders(message, { ...failure, groupId: this.#groupId, isRedeliverable });
     const record = { topic, key: message.key, value: message.value, headers };
     if (await write?.(record)) return;
+    if (write !== undefined)
+      this.#logger.warn(
+        { groupId: this.#groupId, topic, offset: message.offset },
+        "a failed message is larger than requestBytesMax, so its copy is written outside of the transaction, and a crash can repeat it",
+      );
     try {
       await this.#producers.for([message]).send(record);
     } catch (error) {

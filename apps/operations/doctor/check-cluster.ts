@@ -12,6 +12,7 @@ import { checkCopies } from "./copies.ts";
 import { checkCpu } from "./cpu.ts";
 import { checkDamage, unaskedControllers } from "./damage.ts";
 import { checkDeadLetters } from "./dead-letters.ts";
+import { checkDelayedTopics } from "./delayed-topics.ts";
 import { checkDemoted } from "./demoted.ts";
 import { checkDiskSpace } from "./disk-space.ts";
 import { checkExposure } from "./exposure.ts";
@@ -72,6 +73,7 @@ export async function checkCluster(
     partitions.then((seen) =>
       Array.isArray(seen) ? [] : guarded("dead letters", () => checkDeadLetters(admin, seen.led, systemClock.wallMs())),
     ),
+    partitions.then((seen) => (Array.isArray(seen) ? [] : checkDelayedTopics(admin, seen.delayed ?? []))),
     guarded("protection", () => checkExposure(admin, options.serviceTopics)),
     guarded("standbys and backups", () => checkCopies(admin)),
     guarded("share groups", async () => checkShareLosses(admin, await logDirs)),

@@ -2,6 +2,7 @@
 import type { Admin, PartitionDescription } from "@blumfeld/client";
 import { type Finding, ok, problem, warning } from "@blumfeld/core/base/findings";
 import { type BrokerPlace, Spread } from "../cluster/spread.ts";
+import { type DelayedTopic, delaySetting } from "./delayed-topics.ts";
 
 /** At most this many partitions are checked for open transactions. */
 const partitionsLookedIntoMax = 5000;
@@ -20,6 +21,7 @@ export interface SeenPartitions {
   readonly replicas: readonly Finding[];
   readonly count: number;
   readonly topicCount: number;
+  readonly delayed?: readonly DelayedTopic[];
   /** The topics whose partitions are all in `led`. */
   readonly wholeTopics: readonly { readonly topic: string; readonly partitions: number }[];
   /** The partitions to check for open transactions: the first `partitionsLookedIntoMax` that have a leader. */
@@ -31,16 +33,20 @@ export async function lookAtPartitions(admin: Admin, brokers: readonly BrokerPla
   const replicas = new ReplicaCheck(brokers);
   const led: { readonly topic: string; readonly partition: number }[] = [];
   const wholeTopics: SeenPartitions["wholeTopics"][number][] = [];
+  const delayed: DelayedTopic[] = [];
   let topicCount = 0;
   for await (const page of admin.describeAllTopics()) {
     // Skip topics that are being deleted.
     const topics = page.filter(({ error }) => error === null);
     const configs = await admin.describeConfigs(
       topics.map(({ name }) => ({ type: "topic" as const, name })),
-      { keys: ["min.insync.replicas"] },
+      { keys: ["min.insync.replicas", delaySetting] },
     );
     for (const [index, { name: topic, partitions }] of topics.entries()) {
-      const minIsr = Number(configs[index]?.entries[0]?.value ?? 1);
+      const settingOf = (key: string) => configs[index]?.entries.find(({ name }) => name === key)?.value;
+      const minIsr = Number(settingOf("min.insync.replicas") ?? 1);
+      if (settingOf(delaySetting) === "true")
+        delayed.push({ topic, brokerIds: [...new Set(partitions.flatMap((partition) => partition.replicas))] });
       const ledBefore = led.length;
       for (const partition of partitions) {
         replicas.take({ ...partition, topic, minIsr });
@@ -51,7 +57,7 @@ export async function lookAtPartitions(admin: Admin, brokers: readonly BrokerPla
       if (led.length - ledBefore === partitions.length) wholeTopics.push({ topic, partitions: partitions.length });
     }
   }
-  return { replicas: replicas.findings(), count: replicas.count, led, topicCount, wholeTopics };
+  return { replicas: replicas.findings(), count: replicas.count, delayed, led, topicCount, wholeTopics };
 }
 
 /** Partitions with the same fault. Counts all of them, but keeps the names of only the first few. */

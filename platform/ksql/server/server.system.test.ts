@@ -472,6 +472,22 @@ test("a query that fails at a record answers pull queries, shows the record, and
   await expect.poll(() => queriesOf(client), patiently).toMatchObject([{ state: "RUNNING" }]);
 });
 
+test.each([
+  ["DELIMITED", "range", "9999999999,true", true],
+  ["DELIMITED", "flag", "1,yes", true],
+  ["DELIMITED", "lines", "1,true\n2,true", true],
+  ["JSON", "trailing", '{"n":1} x', true],
+  ["JSON", "broken", "no JSON", false],
+])("skipping a record of %s (%s) raises a notice if ksqlDB would keep it", async (format, topic, value, isKept) => {
+  const { client } = await serve(`${topic}_`, { "ksql.streams.auto.offset.reset": "earliest" });
+  await client.execute(`CREATE STREAM a (n INT, b BOOLEAN) WITH (KAFKA_TOPIC='${topic}', PARTITIONS=1, VALUE_FORMAT='${format}');
+    CREATE STREAM c WITH (KAFKA_TOPIC='${topic}-copy') AS SELECT * FROM a;`);
+  await producer.send([value, format === "JSON" ? '{"n":2}' : "2,true"].map((each) => ({ topic, value: each })));
+  await valuesOf(`${topic}-copy`, 1);
+  const subjects = async () => (await client.notices()).flatMap(({ notices }) => notices.map(({ subject }) => subject));
+  await expect.poll(subjects, patiently).toEqual(isKept ? ["skipped"] : []);
+});
+
 test("a rebuild whose input is gone in part is refused before anything changes", async () => {
   const { client } = await serve("loss_", { "ksql.streams.auto.offset.reset": "earliest" });
   const script = (total: string) => `${orders("loss").replace("=4", "=1")}

@@ -28,7 +28,7 @@ export function watermarkOptions(options: TableOptions): WatermarkOptions {
   const intervalMs = Math.max(1, options.duration("scan.watermark.alignment.update-interval", 1000));
   if ((group === null) !== driftMsMax < 0)
     options.problem("'scan.watermark.alignment.group' and 'scan.watermark.alignment.max-drift' need each other");
-  const advancesWhenIdle = options.boolean(idleAdvanceOption, true);
+  const advancesWhenIdle = options.boolean(idleAdvanceOption);
   return {
     idleTimeoutMs: idleTimeoutMs < 0 ? null : idleTimeoutMs,
     advancesWhenIdle: options.text(idleAdvanceOption) === null ? null : advancesWhenIdle,

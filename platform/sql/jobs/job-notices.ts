@@ -65,10 +65,15 @@ export class JobNotices {
 
   /** Returns the watch for a job that may repeat rows without its user's asking, when it has judged the last run. */
   async watchCrashes({ defaultTransaction, guarantee }: JobGuarantee): Promise<CrashWatch | undefined> {
-    const reason = guarantee?.level === "at-least-once" ? guarantee.reason : undefined;
-    if (reason === undefined && defaultTransaction === null) return undefined;
+    if (guarantee === undefined) return undefined;
+    const { level } = guarantee;
+    if (level === "exactly-once" && defaultTransaction === null) return undefined;
     const watch = new CrashWatch(this.#boardOf(""), this.#store.marksOf(owner), "job");
-    await watch.onStart(reason ?? "It had committed a part of a snapshot that was too long for one transaction.");
+    await watch.onStart(
+      level === "exactly-once"
+        ? "It had committed a part of a snapshot that was too long for one transaction."
+        : (guarantee.reason ?? "A table with a primary key stores a repeated row only once."),
+    );
     return watch;
   }
 

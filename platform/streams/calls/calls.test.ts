@@ -224,6 +224,13 @@ test.each<[string, Parameters<typeof driverOf>[0]]>([
         .to("out", { value: anything.value }),
   ],
   [
+    "its field order.price is a promise",
+    ({ left }) =>
+      left
+        .mapValues((): unknown => ({ note: {}, order: { price: Promise.resolve(1) } }))
+        .to("out", { value: anything.value }),
+  ],
+  [
     "the function of groupBy in KSTREAM-KEY-SELECT-0000000005 returned undefined",
     ({ left }) => left.groupBy(() => undefined as never, text).count(),
   ],

@@ -39,3 +39,27 @@ export function checkSettled(value: unknown): void {
   markHandled(value);
   throw new TypeError("it is a promise, which must be awaited first, for example in mapValues");
 }
+
+const searchDepthMax = 8;
+
+/** Returns what a serde has made of a value. Throws if JSON has written a promise in one of its fields as `{}`. */
+export function withSettledFields<Encoded>(value: unknown, encoded: Encoded): Encoded {
+  if (typeof encoded !== "string" || typeof value !== "object" || !encoded.includes("{}")) return encoded;
+  const path = promisePath(value, searchDepthMax);
+  if (path === null) return encoded;
+  throw new TypeError(`its field ${path.join(".")} is a promise, which must be awaited first`);
+}
+
+function promisePath(value: unknown, depthLeft: number): string[] | null {
+  if (typeof value !== "object" || value === null || ArrayBuffer.isView(value)) return null;
+  if (isPromise(value)) {
+    markHandled(value);
+    return [];
+  }
+  if (depthLeft === 0 || "toJSON" in value) return null;
+  for (const [name, field] of Object.entries(value)) {
+    const path = promisePath(field, depthLeft - 1);
+    if (path !== null) return [name, ...path];
+  }
+  return null;
+}

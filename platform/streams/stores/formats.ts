@@ -2,7 +2,7 @@
 
 import type { MessageHeaders, Serde } from "@blumfeld/client";
 import { errorMessage } from "@blumfeld/core/base";
-import { checkSettled, UndefinedError } from "../calls/undefined-results.ts";
+import { checkSettled, UndefinedError, withSettledFields } from "../calls/undefined-results.ts";
 import { textBytes } from "../codecs/reading.ts";
 import { refuseIdInHeader } from "../codecs/serde-headers.ts";
 import {
@@ -66,7 +66,7 @@ export class StoreSerde<T> {
   encode(value: T): Uint8Array | string | null {
     try {
       checkSettled(value);
-      const bytes = this.#serde.serialize(value, this.#context);
+      const bytes = withSettledFields(value, this.#serde.serialize(value, this.#context));
       if (this.#serde.headers !== undefined) refuseIdInHeader(this.#serde, value, this.#context);
       return bytes;
     } catch (error) {

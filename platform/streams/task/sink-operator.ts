@@ -3,7 +3,7 @@
 import type { Serde, SerdeContext } from "@blumfeld/client";
 import { isPromise } from "@blumfeld/core/base";
 import { computeBefore, refusePromise } from "../calls/promises.ts";
-import { checkSettled, UndefinedError } from "../calls/undefined-results.ts";
+import { checkSettled, UndefinedError, withSettledFields } from "../calls/undefined-results.ts";
 import { encodeChange } from "../codecs/index.ts";
 import { refuseIdInHeader, withSerdeHeaders } from "../codecs/serde-headers.ts";
 import type { WindowedSerde } from "../codecs/windowed-serdes.ts";
@@ -144,7 +144,7 @@ function encode(serde: Serde<unknown>, value: unknown, context: SerdeContext): E
   if (value === null) return null;
   try {
     checkSettled(value);
-    return serde.serialize(value, context);
+    return withSettledFields(value, serde.serialize(value, context));
   } catch (cause) {
     const { part, topic } = context;
     if (value === undefined) throw new UndefinedError(part, topic, cause);

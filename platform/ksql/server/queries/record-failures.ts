@@ -5,6 +5,7 @@ import { createHash } from "node:crypto";
 import { isRefusedRecord, KafkaError } from "@blumfeld/client";
 import { isRecordsFault } from "@blumfeld/core/base";
 import { RegistryCallError, type RegistryClient } from "@blumfeld/registry/client";
+import { isKeptByKsqldb } from "@blumfeld/sql/ksql-formats";
 import type { ErrorDecision, FailedRecord, StreamsOptions, UnreadableRecord } from "@blumfeld/streams";
 import { errorText } from "../../base/errors.ts";
 import type { QuerySettings } from "../../base/query-settings.ts";
@@ -76,7 +77,8 @@ export class RecordFailures {
     report.logUnreadable(record, source, registry);
     if (settings.get("ksql.fail.on.deserialization.error"))
       return this.#failOrSkip(record, "unreadable", { mustFail: true });
-    report.count("unreadable", error, placeOf(record));
+    if (isKeptByKsqldb(error)) this.#skip(record, "unreadable");
+    else report.count("unreadable", error, placeOf(record));
     return "continue";
   }
 
@@ -110,7 +112,7 @@ export class RecordFailures {
    * RESUME … SKIP is always skipped.
    */
   #failOrSkip(record: Failure, reason: string, { mustFail }: { readonly mustFail: boolean }): ErrorDecision {
-    const { notices, queryId, report, settings, skips } = this.#options;
+    const { settings, skips } = this.#options;
     const place = placeOf(record);
     const failsByDefault = mustFail || !settings.get("blumfeld.ksql.extensions");
     if (failsByDefault && !skips.includes(recordIdOf(record))) {
@@ -124,6 +126,13 @@ export class RecordFailures {
       };
       return "fail";
     }
+    this.#skip(record, reason);
+    return "continue";
+  }
+
+  #skip(record: Failure, reason: string): void {
+    const { notices, queryId, report, settings } = this.#options;
+    const place = placeOf(record);
     report.count(reason, record.error, place);
     const topic = settings.get("blumfeld.ksql.dead.letter.topic");
     // The error may quote the record, and those who see a notice need not be allowed to read that.
@@ -135,7 +144,6 @@ export class RecordFailures {
         `EXPLAIN ${queryId} shows why${topic ? `, and the topic ${topic} has the records` : ""}. ` +
         "Remove the cause and rebuild the query, or dismiss this notice.",
     });
-    return "continue";
   }
 }
 

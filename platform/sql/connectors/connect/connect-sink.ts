@@ -44,6 +44,7 @@ export class ConnectSink implements Sink {
   readonly #options: ConnectSinkOptions;
   readonly #host: SinkHost;
   readonly #contentOf: ContentOf;
+  readonly #appends: boolean;
   #batchTimer: TimerHandle | null = null;
   #failure: unknown = null;
   readonly #keyOf: (row: Row) => unknown;
@@ -63,6 +64,7 @@ export class ConnectSink implements Sink {
     this.#options = options;
     this.#host = host;
     this.#contentOf = options.contentOf ?? structsOf(table);
+    this.#appends = table.primaryKey.length === 0 && options.connector.ignoresRepeats?.(options.config) === false;
     this.#keyOf = keyOfColumns(table.primaryKey);
     this.#partition = { topic: options.topic, partition: 0 };
   }
@@ -106,6 +108,7 @@ export class ConnectSink implements Sink {
 
   #add(row: Row, isDeleted: boolean): void {
     const offset = this.#offset++;
+    if (this.#appends) this.#host.onRepeatable?.();
     const { key, keySchema, topic = this.#partition.topic, value, valueSchema } = this.#contentOf(row, isDeleted);
     const { batchWaitMs = 0 } = this.#options;
     if (batchWaitMs > 0) this.#batchTimer ??= this.#host.timers.after(batchWaitMs, () => this.#putLate());

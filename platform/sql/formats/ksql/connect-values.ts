@@ -8,7 +8,7 @@ import { whole } from "../kernels.ts";
 import type { Format } from "./format.ts";
 import { storedName } from "./mappings.ts";
 import { checkedInRange, readDecimal } from "./scalar-text.ts";
-import { TypeMismatch, throwMismatch, withFieldPath } from "./type-mismatch.ts";
+import { TypeMismatch, throwMismatch, unlikeKsqldb, withFieldPath } from "./type-mismatch.ts";
 import { type SqlType, typeText } from "./types.ts";
 
 type Read = (value: unknown) => Value;
@@ -82,7 +82,8 @@ function unsignedReader(type: SqlType): Read | null {
   if (type.kind === "DECIMAL") return (value) => readDecimal(digitsOf(value), type);
   if (type.kind !== "BIGINT" && type.kind !== "TIMESTAMP") return null;
   const why = "it is above 9223372036854775807; declare the column as DECIMAL(20, 0)";
-  return (value) => ((value as bigint) < 0n ? throwMismatch(digitsOf(value), type, why) : whole(value as bigint));
+  return (value) =>
+    (value as bigint) < 0n ? unlikeKsqldb(() => throwMismatch(digitsOf(value), type, why)) : whole(value as bigint);
 }
 
 /**

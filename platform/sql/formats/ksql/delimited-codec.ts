@@ -5,7 +5,7 @@ import { splitLine } from "../kernels.ts";
 import type { Format } from "./format.ts";
 import type { RowCodec } from "./row-codec.ts";
 import { scalarReader, scalarWriter, utf8Text } from "./scalar-text.ts";
-import { withFieldPath } from "./type-mismatch.ts";
+import { unlikeKsqldb, withFieldPath } from "./type-mismatch.ts";
 
 export function delimitedCodec({ delimiter = "," }: Format, fields: readonly Field[]): RowCodec {
   const style = { delimiter, quote: '"', escape: null, hasComments: false, isTrimmed: false };
@@ -29,9 +29,9 @@ export function delimitedCodec({ delimiter = "," }: Format, fields: readonly Fie
         })
         .join(delimiter),
     deserialize(bytes) {
-      const text = utf8Text(bytes);
+      const text = unlikeKsqldb(() => utf8Text(bytes));
       const line = splitLine(text, style) ?? { fields: [""], next: text.length };
-      if (line.next < text.length) throw new Error("the record has several lines; write one record for each line");
+      if (line.next < text.length) unlikeKsqldb(refuseLines);
       if (line.fields.length !== fields.length)
         throw new Error(
           `the line has ${line.fields.length} fields with the delimiter ${JSON.stringify(delimiter)}, and ${fields.length} columns are declared`,
@@ -45,4 +45,8 @@ export function delimitedCodec({ delimiter = "," }: Format, fields: readonly Fie
       });
     },
   };
+}
+
+function refuseLines(): never {
+  throw new Error("the record has several lines; write one record for each line");
 }

@@ -20,4 +20,4 @@ export { ownSchema } from "./own-schema.ts";
 export type { RowCodec } from "./row-codec.ts";
 export { checkedInRange, parseScaled, scalarReader, scalarWriter, utf8Text } from "./scalar-text.ts";
 export { firstMessagePrefix, protobufCodec, registrySerde } from "./schema-codecs.ts";
-export { TypeMismatch, throwMismatch, withFieldPath } from "./type-mismatch.ts";
+export { isKeptByKsqldb, TypeMismatch, throwMismatch, withFieldPath } from "./type-mismatch.ts";

@@ -13,7 +13,7 @@ import type { MapValue, Value } from "../../values/value.ts";
 import { ownText } from "../kernels.ts";
 import { choiceReader, isChoiceStruct, type Read, structReader } from "./json-structs.ts";
 import { checkedInRange, parseScaled, rangeOf, scalarReader } from "./scalar-text.ts";
-import { throwMismatch } from "./type-mismatch.ts";
+import { throwMismatch, unlikeKsqldb } from "./type-mismatch.ts";
 import type { SqlType } from "./types.ts";
 
 const quote = 0x22;
@@ -36,10 +36,11 @@ const isNumberStart = (code: number): boolean => code === minus || (code >= digi
 export function jsonTextReader(type: SqlType): (text: string) => Value {
   const read = readerOf(type);
   const cursor = new JsonCursor();
+  const end = (): void => cursor.end();
   return (text) => {
     cursor.load(text);
     const value = read(cursor);
-    cursor.end();
+    unlikeKsqldb(end);
     return value;
   };
 }

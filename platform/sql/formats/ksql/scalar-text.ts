@@ -4,7 +4,7 @@ import { dayMs, decimalParts, decimalText, javaDoubleText } from "@blumfeld/core
 import type { Value, Whole } from "../../values/value.ts";
 import { fitsDecimal, ownText, parseFloating, whole } from "../kernels.ts";
 import { bufferOf, parseBase64 } from "./base64.ts";
-import { throwMismatch } from "./type-mismatch.ts";
+import { throwMismatch, unlikeKsqldb } from "./type-mismatch.ts";
 import type { SqlType } from "./types.ts";
 
 /** Jackson's limit. Converting a number takes time that grows faster than its length. */
@@ -28,7 +28,7 @@ export function checkedInRange(value: Whole, type: SqlType): Whole {
   const [min, max] = rangeOf(type);
   return value >= min && value <= max
     ? value
-    : throwMismatch(String(value), type, `it is not between ${min} and ${max}`);
+    : unlikeKsqldb(() => throwMismatch(String(value), type, `it is not between ${min} and ${max}`));
 }
 
 /**
@@ -68,7 +68,7 @@ export function scalarReader(type: SqlType): (text: string) => Value {
     case "BOOLEAN":
       return (text) => {
         if (/^true$/i.test(text)) return true;
-        return /^false$/i.test(text) ? false : refuse(text);
+        return /^false$/i.test(text) ? false : unlikeKsqldb(() => refuse(text));
       };
     case "DOUBLE":
       return (text) => parseFloating(text) ?? refuse(text);

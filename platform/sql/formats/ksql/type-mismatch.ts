@@ -24,7 +24,25 @@ export function throwMismatch(written: string, type: SqlType, why = ""): never {
 }
 
 /** Adds a column's or a field's name to the path of a TypeMismatch. Returns other errors as they are. */
-export const withFieldPath = (name: string, error: unknown): unknown =>
-  error instanceof TypeMismatch
-    ? new TypeMismatch(error.reason, error.path === "" ? name : `${name}->${error.path}`)
-    : error;
+export function withFieldPath(name: string, error: unknown): unknown {
+  if (!(error instanceof TypeMismatch)) return error;
+  const placed = new TypeMismatch(error.reason, error.path === "" ? name : `${name}->${error.path}`);
+  if (falsified.has(error)) falsified.add(placed);
+  return placed;
+}
+
+/** The errors for records that ksqlDB would keep, with a changed value. */
+const falsified = new WeakSet<object>();
+
+/** Calls `refuse`, and notes about its error that ksqlDB does not refuse this record. */
+export function unlikeKsqldb<Result>(refuse: () => Result): Result {
+  try {
+    return refuse();
+  } catch (error) {
+    falsified.add(error as Error);
+    throw error;
+  }
+}
+
+export const isKeptByKsqldb = (error: unknown): boolean =>
+  error instanceof Error && (falsified.has(error) || isKeptByKsqldb(error.cause));

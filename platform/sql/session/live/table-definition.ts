@@ -188,10 +188,20 @@ export async function planTable(
           "The query updates rows that have no key, so each change rewrites all equal rows. Select a key if there are many.",
         ]
       : [];
+    const topics = planned.job.plan
+      .createJob(inspectingHost)
+      .sources.filter(({ table }) => table.table.options.get("connector") === "kafka")
+      .map(({ table }) => table.path[2]);
+    const expiring =
+      isFull && topics.length > 0
+        ? [
+            `Each refresh reads ${topics.join(", ")} again, so the table loses the results of records that have expired.`,
+          ]
+        : [];
     return {
       job: { ...planned.job, script },
       guarded: { ...planned.describe(), isTable: true },
-      warnings: [...planned.warnings, ...once, ...slow],
+      warnings: [...planned.warnings, ...once, ...slow, ...expiring],
     };
   } finally {
     for (const [key, value] of before)
