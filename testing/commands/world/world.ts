@@ -156,6 +156,8 @@ export class World implements AsyncDisposable {
   hasNoticeCause(name: string, subject: string): boolean {
     // Every copy includes this compacted topic, whose tombstones it may miss in a day without a look.
     if (["backup", "standby"].includes(name) && subject.includes("_schemas")) return this.clocks.hasSkippedDay;
+    // This sink appends to a file, so every crash may have repeated its lines.
+    if (name === "avro-sink" && subject === "repeats") return true;
     return (this.#noticeCauses.get(name) ?? Number.NEGATIVE_INFINITY) >= this.step - 1;
   }
 

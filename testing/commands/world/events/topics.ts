@@ -43,7 +43,8 @@ export const topicEvents: readonly WorldEvent[] = [
     });
   }),
   fixedEvent("garble", "a record is invalid JSON", (world) => {
-    for (const name of ["lake-table", "sql-copy", "sql-table", "ksql-table"]) world.giveNoticeCause(name);
+    for (const name of ["lake-table", "sql-copy", "ledger-copy", "sql-table", "ksql-table"])
+      world.giveNoticeCause(name);
     return world.sendRaw("{ invalid");
   }),
   fixedEvent("large", "an order has 900 kB", (world) => world.placeOrders({ remark: "x".repeat(900_000) })),

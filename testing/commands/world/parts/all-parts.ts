@@ -2,6 +2,7 @@
 import { consumerGroups, shareGroup, streams } from "./applications.ts";
 import { avroSink } from "./avro-sink.ts";
 import { delayedRecords, retainedWeek } from "./broker-topics.ts";
+import { repartition, replay } from "./commands.ts";
 import { backup, standby } from "./copies.ts";
 import { httpSink } from "./http-sink.ts";
 import { ksqlTable } from "./ksql-table.ts";
@@ -11,7 +12,7 @@ import { ownWorker } from "./own-worker.ts";
 import type { Part } from "./part.ts";
 import { postgresSource } from "./postgres-source.ts";
 import { shop } from "./shop.ts";
-import { sqlAtLeastOnce, sqlCopy, sqlTable, sqlWindows } from "./sql-jobs.ts";
+import { sqlAtLeastOnce, sqlCopy, sqlOfTeam, sqlTable, sqlWindows } from "./sql-jobs.ts";
 
 export const allParts: readonly Part[] = [
   httpSink,
@@ -33,4 +34,7 @@ export const allParts: readonly Part[] = [
   standby,
   backup,
   shop,
+  sqlOfTeam,
+  replay,
+  repartition,
 ];

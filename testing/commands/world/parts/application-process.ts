@@ -1,5 +1,5 @@
 // The users' own programs: `node PROGRAM NAME TOPIC LOGIN old|new`. It is bundled with the libraries of the build under test.
-import { appendFileSync } from "node:fs";
+import { appendFileSync, readFileSync } from "node:fs";
 import { Consumer, ShareConsumer, string, topic } from "@blumfeld/client";
 import { KafkaStreams, StreamsBuilder } from "@blumfeld/streams";
 
@@ -21,6 +21,13 @@ function failSomeOnce(message: Message): void {
     tried.add(id);
     throw new Error("the bank is busy");
   }
+  eachMessage(message);
+}
+
+function failUnlessAllowed(message: Message): void {
+  const id = idOf(message.valueText());
+  const isAllowed = readFileSync("allowed-orders.txt", "utf8").split(" ").includes(id);
+  if (Number(id) % 6 === 1 && !isAllowed) throw new Error("the order needs an approval");
   eachMessage(message);
 }
 
@@ -63,6 +70,14 @@ if (name === "streams") {
     isolationLevel: "read_committed",
   });
   consumer.subscribe([input]);
-  const retry = { topics: true, delays: [200, 200, 200], deadLetter: `${name}.dead` };
-  await consumer.run(name === "retry-worker" ? { signal, eachMessage: failSomeOnce, retry } : { signal, eachMessage });
+  const deadLetter = `${name}.dead`;
+  if (name === "replay")
+    await consumer.run({ signal, eachMessage: failUnlessAllowed, retry: { delays: [], deadLetter } });
+  else if (name === "retry-worker")
+    await consumer.run({
+      signal,
+      eachMessage: failSomeOnce,
+      retry: { topics: true, delays: [200, 200, 200], deadLetter },
+    });
+  else await consumer.run({ signal, eachMessage });
 }

@@ -11,7 +11,7 @@ import { idsInTable, ordersTopic, type Part, type Work } from "./part.ts";
 const source = new URL("application-process.ts", import.meta.url);
 const offsetsRetentionMs = 7 * dayMs;
 
-function startApplication({ folder, machine, users }: World, name: string, commitRequest?: string): Work {
+export function startApplication({ folder, machine, users }: World, name: string, commitRequest?: string): Work {
   const file = join(folder, `${name}.txt`);
   writeFileSync(file, "");
   const program = machine.startProgram(name, () => [

@@ -1,15 +1,21 @@
-// SQL jobs: two copy the orders, one of them at least once. One collects them in windows of their devices' time, and one
-// counts them in a materialized table.
+// SQL jobs: three copy the orders, one of them at least once, and one as a team's member. One collects them in windows of
+// their devices' time, and one counts them in a materialized table.
 
 import { GatewayClient } from "@blumfeld/sql/client";
 import { noOrder } from "../judge.ts";
 import { commitRequests } from "../machine/trap.ts";
+import type { User } from "../machine/users.ts";
 import type { World } from "../world.ts";
 import { ordersTopic, type Part, type Work } from "./part.ts";
 
 /** Returns the first field of the last result. */
-async function run(world: World, settings: Record<string, string>, statements: readonly string[]): Promise<string> {
-  const gateway = { url: world.machine.site.urlOf("sql"), fetch: world.users.fetchAs("admin") };
+async function run(
+  world: World,
+  settings: Record<string, string>,
+  statements: readonly string[],
+  user: User = "admin",
+): Promise<string> {
+  const gateway = { url: world.machine.site.urlOf("sql"), fetch: world.users.fetchAs(user) };
   const client = await GatewayClient.open(gateway, settings);
   let field = "";
   for (const statement of statements)
@@ -28,11 +34,13 @@ interface JobText {
   readonly columns: string;
   readonly query: string;
   readonly isAtLeastOnce?: boolean;
+  readonly owner?: User;
 }
 
 const copying: JobText = { input: ordersTopic, columns: "id INT", query: "SELECT id, 1 FROM orders" };
 
-async function startJob(world: World, name: string, { columns, input, isAtLeastOnce, query }: JobText): Promise<Work> {
+async function startJob(world: World, name: string, text: JobText): Promise<Work> {
+  const { columns, input, isAtLeastOnce, owner, query } = text;
   const isOld = world.machine.needsOldSettings;
   const oldGuarantee = `, 'sink.delivery-guarantee' = 'exactly-once', 'sink.transactional-id-prefix' = '${name}'`;
   const guarantee = isAtLeastOnce ? ", 'sink.delivery-guarantee' = 'at-least-once'" : isOld ? oldGuarantee : "";
@@ -48,10 +56,10 @@ async function startJob(world: World, name: string, { columns, input, isAtLeastO
   const settings = {
     "pipeline.name": name,
     ...((isOld || isAtLeastOnce) && { "execution.checkpointing.interval": "1 s" }),
-    "execution.checkpointing.savepoint-dir": "savepoints",
+    ...(owner === undefined && { "execution.checkpointing.savepoint-dir": "savepoints" }),
   };
   await world.users.createTopic(name);
-  let jobId = await run(world, settings, statements());
+  let jobId = await run(world, settings, statements(), owner);
   return {
     listing: () => ({ list: "jobs", key: jobId }),
     ...(!isAtLeastOnce && { commit: { by: "sql", request: commitRequests.endTransaction } }),
@@ -82,6 +90,18 @@ export const sqlAtLeastOnce: Part = {
   announcesGaps: true,
   holds: ["stopped"],
   start: (world) => startJob(world, "sql-at-least-once", { ...copying, isAtLeastOnce: true }),
+};
+
+/** The team's one grant must suffice for exactly once. */
+export const sqlOfTeam: Part = {
+  name: "ledger-copy",
+  guarantee: { delivery: "exactly once" },
+  holds: [],
+  neededPath: "docs/decisions/0136-exactly-once-by-default.md",
+  async start(world) {
+    await world.machine.site.mustBlum("team", "create", "ledger", "--members=member", `--reads=topic:${ordersTopic}`);
+    return startJob(world, this.name, { ...copying, owner: "member" });
+  },
 };
 
 export const sqlTable: Part = {
