@@ -83,6 +83,7 @@ export class Fetcher {
       resetTarget: (topic) => this.resetTarget(topic),
       freed: (bytes) => this.freed(bytes),
       fail: (error) => this.#fail(error),
+      onGap: options.onGap,
     };
     this.#positions = new PositionCheck(cluster, host);
     this.#topicChange = new TopicChange(cluster, host, options);

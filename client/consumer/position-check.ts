@@ -8,6 +8,7 @@ import { errorFromCode, KafkaError } from "../base/errors.ts";
 import type { ClusterClient } from "../connection/cluster-client.ts";
 import type { AssignedPartition, ResetTarget } from "./assigned-partition.ts";
 import { LogTruncatedError, type LogTruncation } from "./log-truncated.ts";
+import type { PositionGap } from "./position-gap.ts";
 
 type EpochEnd = ResponseOf<typeof ApiKey.OffsetForLeaderEpoch>["topics"][number]["partitions"][number];
 
@@ -20,6 +21,7 @@ export interface PositionCheckContext {
   /** Called with the number of buffered bytes that were dropped. */
   freed(bytes: number): void;
   fail(error: KafkaError): void;
+  readonly onGap?: ((gap: PositionGap) => void) | undefined;
 }
 
 interface Question {
@@ -156,11 +158,21 @@ export class PositionCheck {
     }
     if (isKnown) this.#host.freed(partition.truncate(sameUntil, end.leaderEpoch));
     else this.#host.freed(partition.requireReset(target!));
+    if (isKnown && sameUntil < position)
+      this.#tell({ topic, partition: index, reason: "beyondEnd", offset: position, nextOffset: partition.position });
     // The position has moved back. The last record before it may be from an earlier epoch than `end.leaderEpoch`. The leader's answer does not tell whether the
     // leader's log has that record. So the leader must be asked again, this time for the end of the earlier epoch.
     const isSettled = epochs.last < 0 || epochs.last >= end.leaderEpoch;
     partition.leaderEpochChecked = isSettled ? leaderEpoch : -1;
     return [];
+  }
+
+  #tell(gap: PositionGap): void {
+    try {
+      this.#host.onGap?.(gap);
+    } catch (error) {
+      this.#cluster.context.programLogger.warn({ error: String(error) }, "onGap has thrown");
+    }
   }
 
   /** Stops handing out the partition's messages. Each read throws LogTruncatedError until the program calls `seek`. */

@@ -5,7 +5,7 @@ import type { TopicPartitionInput } from "../base/records.ts";
 export interface PositionGap extends TopicPartitionInput {
   /**
    * `deleted`: retention or DeleteRecords has removed the record at `offset`. `recreated`: the topic was deleted and
-   * created again. `beyondEnd`: the partition ends before `offset`. `diverged`: the topic was replaced by a
+   * created again. `beyondEnd`: the partition has lost its records before `offset`. `diverged`: the topic was replaced by a
    * standby's or a restored copy, which lacks the records that were read from `nextOffset` on.
    */
   readonly reason: "deleted" | "recreated" | "beyondEnd" | "diverged";

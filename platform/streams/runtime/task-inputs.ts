@@ -1,6 +1,7 @@
 // The partitions that an instance's tasks read. Fetched records go to their tasks, and what a task cannot take yet is not fetched.
-import type { Consumer, Message, TopicPartitionInput } from "@blumfeld/client";
+import type { CommittedOffset, Consumer, Message, TopicPartitionInput } from "@blumfeld/client";
 import type { Clock } from "@blumfeld/core/base";
+import { withLeaderEpochs } from "@blumfeld/core/model";
 import type { RecordPreparation } from "./record-preparation.ts";
 import { placeOf } from "./restore.ts";
 import type { RunningTask, TaskInput } from "./running-task.ts";
@@ -34,7 +35,7 @@ export class TaskInputs {
   /** Begins to read these partitions, each at its committed offset. A partition without one is read from its beginning or its end, as `begin` says. */
   add(task: RunningTask, inputs: readonly TaskInput[]): void {
     for (const input of inputs) this.#readers.set(placeOf(input), task);
-    this.#assign(new Map(inputs.map((input) => [placeOf(input), input.committed?.offset ?? "beginning"])));
+    this.#assign(new Map(inputs.map((input) => [placeOf(input), input.committed ?? "beginning"])));
   }
 
   /** Ceases to read these partitions. */
@@ -73,6 +74,11 @@ export class TaskInputs {
     return lag === undefined ? null : lag + this.#preparation.heldCount(input);
   }
 
+  /** Returns the offsets as they are committed. */
+  withEpochs(offsets: readonly CommittedOffset[]): CommittedOffset[] {
+    return withLeaderEpochs(offsets, this.#consumer.positions());
+  }
+
   /** Tells the tasks how far the consumer has come in their partitions, also past records that it does not hand out. */
   passOnPositions(): void {
     for (const input of this.#consumer.lags())
@@ -105,14 +111,17 @@ export class TaskInputs {
       if (places.has(placeOf(position))) consumer.seek(position, position.offset, position);
   }
 
-  #assign(startAt: ReadonlyMap<string, number | "beginning">): void {
+  #assign(startAt: ReadonlyMap<string, CommittedOffset | "beginning">): void {
     this.#lags = null;
     const inputs = [...new Set(this.#readers.values())].flatMap((task) => task.inputs);
     this.#consumer.assign(
       inputs.map((input) => {
         const start = startAt.get(placeOf(input));
-        return start === undefined ? input : { ...input, startAt: start };
+        return start === undefined ? input : { ...input, startAt: startAtOf(start) };
       }),
     );
   }
 }
+
+const startAtOf = (start: CommittedOffset | "beginning") =>
+  start === "beginning" ? start : { offset: start.offset, leaderEpoch: start.leaderEpoch ?? -1 };

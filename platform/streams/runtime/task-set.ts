@@ -200,7 +200,7 @@ export class TaskSet {
       tasks.some(({ uncommittedBytes }) => uncommittedBytes > 0);
     if (hasChanges) {
       await this.#beforeCommit?.();
-      await this.#commits.commit(offsets.flat(), async () => {
+      await this.#commits.commit(this.#inputs.withEpochs(offsets.flat()), async () => {
         // The handler of refused records has run only now.
         await this.#beforeCommit?.();
         await Promise.all(tasks.map((task) => task.saveOnlyCopies()));

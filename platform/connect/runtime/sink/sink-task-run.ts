@@ -8,6 +8,7 @@
 
 import type { Message, PartitionOffset, Subscription } from "@blumfeld/client";
 import { OneAtATime } from "@blumfeld/core/base";
+import { withLeaderEpochs } from "@blumfeld/core/model";
 import type { CrashWatch } from "@blumfeld/service/notices";
 import { RetriableError, type SinkTask } from "../../api/connector.ts";
 import type { TopicPartition } from "../../api/partition.ts";
@@ -339,9 +340,12 @@ export class SinkTaskRun {
     if (offsets.size === 0) return covering?.onStored();
     const beganMs = control.clock.monotonicMs();
     try {
-      await consumer.commit(
-        [...offsets].map(([place, offset]) => ({ ...place, offset, metadata: watch.commitMetadataOf(place) })),
-      );
+      const list = [...offsets].map(([place, offset]) => ({
+        ...place,
+        offset,
+        metadata: watch.commitMetadataOf(place),
+      }));
+      await consumer.commit(withLeaderEpochs(list, consumer.positions()));
       this.#offsets.committed(offsets);
       covering?.onStored();
       counts.active = 0;
@@ -369,8 +373,23 @@ export class SinkTaskRun {
         if (!this.#parts.control.signal.aborted) throwRetriable(error);
       });
       await this.#task?.open?.(own);
+      const sought = [...this.#seeks];
       this.#applySeeks();
+      await this.#seekWithEpochs(sought);
     });
+  }
+
+  /** A sink with offsets of its own has no leader epochs for them, but its group has them for the same offsets. */
+  async #seekWithEpochs(sought: readonly (readonly [TopicPartition, number])[]): Promise<void> {
+    const { consumer, control } = this.#parts;
+    if (sought.length === 0 || control.signal.aborted) return;
+    const partitions = sought.map(([partition]) => partition);
+    const committed = await consumer.committed(partitions, { signal: control.signal }).catch((error: unknown) => {
+      control.logger.warn({ ...control.id, err: error }, "the sink's offsets cannot be compared with the log");
+      return [];
+    });
+    for (const [at, [partition, offset]] of sought.entries())
+      if (committed[at]?.offset === offset) consumer.seek(partition, offset, committed[at]);
   }
 
   #lose(partitions: readonly TopicPartition[], isOwner: boolean): Promise<void> {

@@ -1,7 +1,7 @@
 // Finds the gaps in what a Kafka table reads, and moves the job's position past a gap only when its notice is stored.
 //
-// Two numbers for each partition are part of the job's checkpoints: a hash of the topic's id, and the offset up to
-// which the consumer had passed transaction markers and aborted records.
+// These numbers for each partition are part of the job's checkpoints: a hash of the topic's id, the offset up to which
+// the consumer had passed transaction markers and aborted records, and the leader epoch of the last batch.
 import { createHash } from "node:crypto";
 import type { Consumer, CopiedPartition, PositionGap, TopicPartitionInput } from "@blumfeld/client";
 import { OneAtATimeUntilFailure, unlessAborted, uuidZero } from "@blumfeld/core/base";
@@ -80,6 +80,20 @@ export class InputGaps {
     return first!.offset;
   }
 
+  /** Call this while a batch is delivered, with the position after it. */
+  noteEpoch(split: string, offset: number, leaderEpoch: number): void {
+    const { notes } = this.#options.output;
+    notes?.set(`epoch/${split}`, leaderEpoch + 1);
+    // Release 0.5 moves a position without its epoch.
+    notes?.set(`epoch-at/${split}`, offset);
+  }
+
+  /** The leader epoch of the record before the job's position, or -1. Call this after `resumeAt`. */
+  epochBefore(split: string, offset: number): number {
+    const { notes } = this.#options.output;
+    return notes?.get(`epoch-at/${split}`) === offset ? (notes.get(`epoch/${split}`) ?? 0) - 1 : -1;
+  }
+
   /** Call this when a checkpoint begins. */
   notePassed(consumer: Consumer): void {
     if (this.#waitingCount > 0) return;
@@ -93,6 +107,9 @@ export class InputGaps {
 
   #noteTopic(split: string, topicId: string): void {
     const { notes } = this.#options.output;
+    // A copy of a topic has epochs of its own.
+    const isOtherTopic = notes?.get(`topic/${split}`) !== topicIdHash(topicId);
+    if (isOtherTopic && notes?.get(`epoch/${split}`)) notes.set(`epoch/${split}`, 0);
     notes?.set(`topic/${split}`, topicIdHash(topicId));
     notes?.set(`family/${split}`, topicIdHash(familyOf(topicId)));
   }

@@ -282,6 +282,7 @@ export class KafkaSource implements Source {
       notices = readBatch(this.#reader, batch, until, input, this.#host);
       const stop = this.#stopIn(batch);
       this.#read.set(split, { topic, partition, offset: stop?.offset ?? offset });
+      this.#gaps.noteEpoch(split, offset, batch.view.leaderEpoch);
       if (stop === null) return;
       // The position stays before the record, so the lag grows, and a restart meets the record again.
       output.stopAt?.(split, stop.offset);
@@ -322,11 +323,11 @@ export class KafkaSource implements Source {
       this.#reader.onOpened?.(place, (positions.get(split) ?? 0) > 0, partitionCountOf);
       if (this.#read.has(split)) this.#read.set(split, { ...place, offset });
     }
-    return partitions.map(({ partition, topic }) => ({
-      topic,
-      partition,
-      startAt: { offset: this.#starts.get(splitName({ partition, topic }))! },
-    }));
+    return partitions.map(({ partition, topic }) => {
+      const split = splitName({ partition, topic });
+      const offset = this.#starts.get(split)!;
+      return { topic, partition, startAt: { offset, leaderEpoch: this.#gaps.epochBefore(split, offset) } };
+    });
   }
 
   /** Returns the start offsets of those partitions for which the job has no position yet. */
