@@ -1,5 +1,5 @@
 // One attempt to repair a damaged range. Each source gives what it has, and the next one is asked for the rest.
-import { DiskError } from "@blumfeld/core/base";
+import { assert, DiskError } from "@blumfeld/core/base";
 import { type PartitionLog, repairRange } from "@blumfeld/core/log";
 import {
   batchBaseOffset,
@@ -100,6 +100,7 @@ async function copy(
       if (outcome.kind === "retry") return { text: "the log was busy", kind: "local" };
       if (outcome.kind === "refused")
         return { text: `${nameOf(source)}: ${outcome.reason}`, kind: outcome.isGap ? "gap" : "source" };
+      assert(outcome.endOffset > part.startOffset, "a repair that is reported has restored an offset");
       onRepaired({ ...part, endOffset: outcome.endOffset, bytes: outcome.bytes, source: nameOf(source), hasFiller });
       // The log has refused a batch. The rest gets an attempt of its own, or each piece might cost a new segment.
       if (outcome.endOffset < sentEndOffset) break;

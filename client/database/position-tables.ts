@@ -1,4 +1,5 @@
 // The two tables of a `run` with the option `database`: a group's position in each partition, and its failed messages.
+import { assert } from "@blumfeld/core/base";
 import type { TopicPartitionInput } from "../base/records.ts";
 import type { Database } from "./database.ts";
 
@@ -73,6 +74,7 @@ export class PositionTables {
 
   /** The fence: resolves with null, and changes nothing, unless the row still is `from`. */
   async move(where: TopicPartitionInput, from: StoredPosition, to: Position): Promise<StoredPosition | null> {
+    assert(Number.isSafeInteger(to.offset) && to.offset >= 0, "a stored position is an offset");
     const rows = await this.#rows(
       `UPDATE blumfeld_positions SET topic_id = $4, next_offset = $5, leader_epoch = $6, version = version + 1
         WHERE ${ofPartition} AND next_offset = $7 AND version = $8 RETURNING 1`,

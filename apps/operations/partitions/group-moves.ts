@@ -94,6 +94,10 @@ async function moveGroup(copier: Copier, { groupId, hasMembers, kind, retryTopic
       nextStep: `it has other offsets in ${target.name} already: delete them to have it moved`,
     };
   assert(cut.target.length === target.count, "a cut has an offset for each partition of the target");
+  assert(
+    cut.target.every((offset) => offset >= 0),
+    "a group is moved only to offsets",
+  );
   const offsets = cut.target.map((offset, partition) => ({ topic: target.name, partition, offset }));
   const refusal = (await admin.alterGroupOffsets(groupId, offsets)).find(({ error }) => error !== null)?.error;
   if (refusal != null) return { state: "waiting", nextStep: `its offsets were refused: ${refusal.message}` };

@@ -1,5 +1,6 @@
 // Fills a hole: writes a new segment beside the damaged one, syncs it, and swaps it in as compaction does. Until then the
 // old bytes stay in use, and a crash leaves one of the two.
+import { assert } from "../../base/index.ts";
 import { batchIsControl, batchProducerId, type Offset } from "../../model/index.ts";
 import { swapSegmentNow } from "../append/segment-swap.ts";
 import type { PartitionLog } from "../partition-log.ts";
@@ -92,6 +93,10 @@ export function giveUpRange(
 ): Promise<RepairOutcome> {
   return atHole(log, range, async (pass, hole) => {
     const lost = { startOffset: range.startOffset, endOffset: Math.min(range.endOffset, hole.endOffset) as Offset };
+    assert(
+      hole.startOffset <= lost.startOffset && lost.startOffset < lost.endOffset,
+      "only a hole's offsets are given up",
+    );
     const fill = async (draft: SegmentDraft): Promise<number> => {
       pass.checkStill();
       const { batches, guesses } = fillerBatches(pass.state, hole, lost, draft.replay.open);
@@ -156,6 +161,7 @@ export async function rewriteSegment(pass: SegmentPass, filling?: Filling): Prom
   } finally {
     state.damage.isRepairing = false;
   }
+  assert(draft.segment.baseOffset === segment.baseOffset, "a repaired segment begins where the damaged one did");
   swapSegmentNow(state, draft.segment, segment);
   replayBlindSpot(state);
   state.damage.publish();
@@ -168,7 +174,9 @@ async function passHole({ state }: SegmentPass, draft: SegmentDraft, hole: Hole,
       : draft.keep(part);
   if (hole !== filling?.hole) return leave(hole);
   await leave({ ...hole, endOffset: filling.startOffset as Offset, endPosition: hole.position });
-  await leave({ ...hole, startOffset: (await filling.fill(draft)) as Offset });
+  const filledEnd = await filling.fill(draft);
+  assert(filledEnd >= filling.startOffset, "the rest of a hole lies behind its filling");
+  await leave({ ...hole, startOffset: filledEnd as Offset });
 }
 
 /**

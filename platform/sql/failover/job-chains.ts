@@ -152,6 +152,7 @@ export class JobChains {
   }
 
   async #deleteFromTopic(chain: Chain): Promise<void> {
+    assert(chain.id !== this.#records.get("job", this.#id)?.chain?.id, "the chunks of the stored chain stay");
     if (chain.place !== null) return;
     const names = Array.from({ length: chain.count }, (_, index) => chunkName(this.#id, chain, index));
     while (names.length > 0)

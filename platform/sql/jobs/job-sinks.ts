@@ -1,6 +1,6 @@
 // The sinks of one run of a job, and the transaction that some of them share.
 
-import { unlessAborted } from "@blumfeld/core/base";
+import { assert, unlessAborted } from "@blumfeld/core/base";
 import type { ConnectorHost, Sink, SinkTransaction } from "../connectors/connector.ts";
 import { SqlError } from "../errors.ts";
 import type { RowInput } from "../operators/index.ts";
@@ -114,6 +114,7 @@ export class JobSinks {
       if (this.#transaction.receipt) checkpoints.receipt = this.#transaction.receipt();
       await checkpoints.hold(checkpoint);
       await checkpoints.flush();
+      assert(checkpoints.heldNumber() === checkpoint.number, "a transaction names the checkpoint that is held");
       await this.#transaction.commit(checkpoint.number);
       await checkpoints.settle(true);
       checkpoints.committedNumber = checkpoint.number;

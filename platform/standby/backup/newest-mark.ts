@@ -1,6 +1,8 @@
 // The *mark* is an empty file whose name says which checkpoint is the backup's newest. Without it, a place that has lost
 // its newest files would look like an intact older backup.
+
 import type { Logger } from "@blumfeld/core/base";
+import { assert } from "@blumfeld/core/base";
 import { timeText } from "../base/index.ts";
 import { type BackupStore, DamagedFile, StoreFailure } from "../stores/store.ts";
 import { type FileHeader, type FilePlace, fileName } from "./backup-file.ts";
@@ -63,6 +65,7 @@ export class MarkWriter {
     if (this.#names.includes(name)) return;
     await store.create(`${folder}/${name}`, []);
     const outdated = this.#names;
+    assert(!outdated.includes(name), "the newest mark stays");
     this.#names = [name];
     try {
       for (const old of outdated) await store.remove(`${folder}/${old}`);

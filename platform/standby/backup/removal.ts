@@ -1,4 +1,5 @@
 // Deletes generations. That needs no free space, because a full disk is when it is needed most.
+import { assert } from "@blumfeld/core/base";
 import { CopyFailure } from "../base/index.ts";
 import { type BackupStore, StoreFailure } from "../stores/store.ts";
 import { type FileHeader, folderOf } from "./backup-file.ts";
@@ -9,6 +10,7 @@ import { expiredMark, generationFolders, isBackupFile, newestHeader, requireGene
  * later. If there is no room even for the empty mark, the order keeps what is left intact: the newest file goes first.
  */
 export async function removeGeneration(store: BackupStore, generation: number): Promise<void> {
+  assert(Number.isSafeInteger(generation) && generation >= 0, "only the folder of a generation is removed");
   const folder = folderOf(generation);
   await store.create(`${folder}/${expiredMark}`, []).catch((error: unknown) => {
     if (!(error instanceof StoreFailure)) throw error;

@@ -6,7 +6,7 @@
 // `promoting` for the promotion that makes it writable, and null if it does not follow yet. A *cursor* tracks the copy
 // of one partition. A *notice* is a stored warning about a loss.
 import type { KafkaError } from "@blumfeld/client";
-import { sleep } from "@blumfeld/core/base";
+import { assert, sleep } from "@blumfeld/core/base";
 import type { Finding } from "@blumfeld/core/base/findings";
 import { followsSetting } from "@blumfeld/core/model";
 import { divergedSubject } from "@blumfeld/service/notices";
@@ -281,7 +281,10 @@ export class Follower {
   /** At the end of a planned fail-back, deletes the topics that were deleted meanwhile. Returns their names. */
   async dropRemovedTopics(): Promise<string[]> {
     const removed = await removedTopics(this.#parts, this.comparison.orphans);
-    for (const { id } of removed) await deleteTopic(this.#parts.target, id);
+    for (const { id, name } of removed) {
+      assert(id !== this.#parts.source.topics.get(name)?.id, "a fail-back deletes only copies");
+      await deleteTopic(this.#parts.target, id);
+    }
     await endFailBack(this.#parts);
     return removed.map(({ name }) => name);
   }

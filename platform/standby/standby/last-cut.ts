@@ -1,5 +1,5 @@
 // What a promotion does with the standby's last cut: it completes it from the journal, and removes the journal.
-import { groupBy, rareBranch } from "@blumfeld/core/base";
+import { assert, groupBy, rareBranch } from "@blumfeld/core/base";
 import { asKafkaError, type Cluster, type CutObstacle, isRefusal, keyOf, type Problem } from "../base/index.ts";
 import { appendAll, commitGroups, type FollowingTopic, groupProblems } from "../copy/index.ts";
 import { type StateWriter, storedObstacle } from "../state/index.ts";
@@ -58,6 +58,7 @@ async function completeLog(
   let [endOffset = 0] = (await appendAll(target, [log])).values();
   for (const slice of slices) {
     if (endOffset < slice.startOffset) return false;
+    assert(slice.topic === topic && slice.partition === partition, "a log is completed only with its own slices");
     const lacking = sliceBetween(slice, endOffset, slice.endOffset);
     if (lacking === null) continue;
     rareBranch("sim-standby", "a promotion completes a cut from the journal");

@@ -6,7 +6,7 @@
 // the old one. A topic *follows* while it is a read-only copy, and its setting `blumfeld.follows` names its source. A
 // stored promotion has each partition's end at the switch (`ends`), and its last stable offset then (`stableEnds`).
 import { Consumer, type Message } from "@blumfeld/client";
-import { sleep } from "@blumfeld/core/base";
+import { assert, sleep } from "@blumfeld/core/base";
 import type { Cluster, ClusterTopic } from "../base/index.ts";
 import { CopyFailure, contradicts, partitionsOf, type TopicPartition, throwFirst } from "../base/index.ts";
 import { requireBlumfeld, setFollows } from "../copy/index.ts";
@@ -186,6 +186,7 @@ export async function reverse(
     await keep(topic);
     const old = target.topics.get(topic.name)!;
     if (!topic.isRemoved) await noteShape(parts, old);
+    assert(old.id !== source.topics.get(topic.name)?.id, "a reversal never deletes the promoted topic");
     await deleteTopic(target, old.id);
   }
   const following = topics

@@ -73,6 +73,7 @@ export const repartition: Part = {
     const copy = () => world.machine.site.mustBlum(...command);
     const catchUp = paced(copy);
     await copy();
+    world.users.topics.add(target);
     return {
       accept: (rows, producer) =>
         producer.send(world.recordsOf(source, rows).map((record, at) => ({ ...record, key: rows[at]!.customer }))),
