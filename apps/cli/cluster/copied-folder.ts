@@ -4,11 +4,13 @@ import { existsSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { errorMessage } from "@blumfeld/core/base";
 import { FileDisk } from "@blumfeld/host/disk";
+import { CliFailure } from "@blumfeld/terminal/failure";
 import type { CliIo } from "@blumfeld/terminal/io";
 import { connectionTo, type Surroundings } from "../services/surroundings.ts";
 
 /** The file in the data directory that has the cluster's id, and the directory's path at its last start. */
 const markName = "cluster-path";
+const rehearsalSecondsMax = 15;
 
 function markIn(directory: string): string | null {
   const file = join(directory, markName);
@@ -35,12 +37,26 @@ export function originalOf(directory: string, clusterId: string): string | null 
   }
 }
 
-/** Call this when the brokers run, and before their services start. `brokerCount`: the brokers in the folder. */
-export async function rehearseIfCopied(io: CliIo, surroundings: Surroundings, brokerCount: number): Promise<void> {
+export interface StartedFolder {
+  /** How many brokers the folder has. */
+  readonly brokerCount: number;
+  readonly hasServices: boolean;
+}
+
+/** Call this when the brokers run, and before their services start. */
+export async function rehearseIfCopied(io: CliIo, surroundings: Surroundings, folder: StartedFolder): Promise<void> {
   const { clusterId, dataDirectory } = surroundings;
   if (dataDirectory === null) return;
   const original = originalOf(dataDirectory, clusterId);
-  if (original !== null) await rehearse(io, surroundings, original, brokerCount);
+  try {
+    if (original !== null) await rehearse(io, surroundings, original, folder.brokerCount);
+  } catch (error) {
+    // With the user's own listeners, this command may lack a login, or the other nodes may not run yet.
+    const problem = `${dataDirectory} is a copy of ${original}, and could not be made a rehearsal: ${errorMessage(error)}`;
+    const nextStep = `run \`blum standby role rehearsal --yes\` before any service starts, unless the copy replaces its original; then delete ${join(dataDirectory, markName)}`;
+    if (folder.hasServices) throw new CliFailure(problem, `start it without --with, and ${nextStep}`);
+    return io.error(`warning: ${problem}; ${nextStep}\n`);
+  }
   const mark = `${clusterId}\n${realpathSync.native(dataDirectory)}`;
   if (markIn(dataDirectory) === mark) return;
   try {
@@ -58,7 +74,9 @@ async function rehearse(io: CliIo, surroundings: Surroundings, original: string,
     import("@blumfeld/terminal/connection/connection"),
     import("../standby/run-role.ts"),
   ]);
-  const cluster = new Cluster(await clientOptionsOf(io, connectionTo(surroundings)));
+  const cluster = new Cluster(
+    await clientOptionsOf(io, { ...connectionTo(surroundings), timeout: `${rehearsalSecondsMax}` }),
+  );
   try {
     const { nodes } = await cluster.admin.describeCluster({ includeFencedBrokers: true });
     // One machine of a larger cluster has only moved to another disk.

@@ -235,7 +235,7 @@ async function startNodes(
   try {
     const started = await nodes.start();
     if (started === null) return await stopped;
-    if (!hasOwnSettings(flags)) await rehearseIfCopied(io, started, nodes.processes.length);
+    await rehearseIfCopied(io, started, { brokerCount: nodes.processes.length, hasServices: services !== null });
     await restore?.into(started);
     door = await consoleBeside(io, flags, started, services);
     announce(io, flags, { ...started, brokers: nodes.processes.length }, null, door);
@@ -334,8 +334,8 @@ async function start(
         if (flags.memory !== true && io.environment[supervisedVariable] !== "1") refuseFewerCores(started.settings, 1);
         secure?.nameBootstrap(started.bootstrap);
         const surroundings = surroundingsOf(started, options, secure);
-        if (io.environment[supervisedVariable] !== "1" && !hasOwnSettings(flags))
-          await rehearseIfCopied(io, surroundings, 1);
+        if (io.environment[supervisedVariable] !== "1")
+          await rehearseIfCopied(io, surroundings, { brokerCount: 1, hasServices: services !== null });
         if (!isRestoredAside) await restore?.into(surroundings);
         door = await consoleBeside(io, flags, surroundings, services);
         announce(io, flags, started, secure, door);
