@@ -1,4 +1,5 @@
 // Tests that new work is exactly once without a setting, and that it falls back for a user without transactional ids.
+// With BLUMFELD_SUBJECT=kafka, the broker is Apache Kafka.
 import { mkdtempSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -14,10 +15,12 @@ import { sqlServiceOf } from "@blumfeld/sql";
 import { GatewayClient } from "@blumfeld/sql/client";
 import { KafkaStreams, type KafkaStreamsOptions, StreamsBuilder } from "@blumfeld/streams";
 import { afterAll, describe, expect, onTestFinished, test } from "vitest";
-import { basicOf, startSecuredCluster } from "../../support/service/secured-cluster.ts";
+import { basicOf, startSecuredCluster, startSecuredKafka } from "../../support/service/secured-cluster.ts";
 
 const folder = realpathSync(mkdtempSync(join(tmpdir(), "blumfeld-guarantee-")));
-const cluster = await startSecuredCluster(["ann", "bob"], { "group.streams.initial.rebalance.delay.ms": "0" });
+const cluster = await (process.env.BLUMFELD_SUBJECT === "kafka"
+  ? startSecuredKafka(["ann", "bob"])
+  : startSecuredCluster(["ann", "bob"], { "group.streams.initial.rebalance.delay.ms": "0" }));
 const bootstrapServers = cluster.broker.bootstrap;
 for (const user of ["ann", "bob"])
   await cluster.add(`allow ${user} all topic:*`, `allow ${user} all group:*`, `allow ${user} all file:${folder}/*`);
