@@ -70,6 +70,8 @@ interface Running<S extends Shard<Entry, Timer>, Entry, Timer> {
 
 export class CoordinatorShards<S extends Shard<Entry, Timer>, Entry, Timer> implements PartitionObserver {
   readonly kind: ShardKind<S, Entry, Timer>;
+  /** The shards whose next batch has to be synced. */
+  private readonly syncing = new WeakSet<object>();
   private readonly parts: CoordinatorShardsParts;
   private readonly running = new Map<number, Running<S, Entry, Timer>>();
   private readonly compressor: Codec | undefined;
@@ -141,6 +143,12 @@ export class CoordinatorShards<S extends Shard<Entry, Timer>, Entry, Timer> impl
     const shard = this.shardOf(key);
     if (shard === null) reply({ errorCode: ErrorCode.NOT_COORDINATOR });
     else shard.write(what, decide, reply);
+  }
+
+  /** Call this after `write`. Its records then count as written only once they would survive a power cut. */
+  requireSync(key: string): void {
+    const shard = this.shardOf(key);
+    if (shard !== null) this.syncing.add(shard);
   }
 
   // --- leadership ------------------------------------------------------------------------------
@@ -252,7 +260,7 @@ export class CoordinatorShards<S extends Shard<Entry, Timer>, Entry, Timer> impl
     if (partition.isBelowMinIsr) return { kind: "refused", errorCode: ErrorCode.NOT_ENOUGH_REPLICAS };
     const nowMs = this.parts.clock.wallMs();
     const marker = transactionVersion === undefined ? {} : { transactionVersion };
-    const outcome = partition.append(batch, { origin: "coordinator", nowMs, ...marker });
+    const outcome = partition.append(batch, { origin: "coordinator", nowMs, ...marker }, this.syncing.delete(runtime));
     if (outcome.kind === "refused") {
       this.parts.logger.error({ partition: partition.name, code: outcome.errorCode }, outcome.message);
       return { kind: "refused", errorCode: outcome.errorCode };

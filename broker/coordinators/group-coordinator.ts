@@ -97,6 +97,10 @@ export class GroupCoordinator {
     });
   }
 
+  requireSync(groupId: string): void {
+    this.host.requireSync(groupId);
+  }
+
   /**
    * Like `write`, but for requests that change nothing: `look` only reads the coordinator's state. `done` gets the result of `look`, but only once all earlier
    * changes of this state are committed. So no client sees a change that may still be lost.

@@ -2,6 +2,7 @@
 // (KIP-848). v10: topics by id. A topic or partition that is missing or forbidden gets an error of its own; the others are committed.
 import { type Uuid, uuidZero } from "@blumfeld/core/base";
 import type { TopicToCommit } from "@blumfeld/core/coordinator";
+import { mustSurvivePowerCut } from "@blumfeld/core/model";
 import { type ApiKey, ErrorCode, type OffsetCommitResponseInit, type RequestOf } from "@blumfeld/core/protocol";
 import { answerAtTurnEnd, type Handler } from "../base/request-context.ts";
 import { AclOperation } from "../base/security-interfaces.ts";
@@ -70,6 +71,8 @@ export function createOffsetCommitHandler(parts: GroupHandlerParts): Handler<typ
         context.answer({ topics: answeredTogether([...refusals, ...own]) });
       },
     );
+    if (mustSurvivePowerCut(request.groupId, request.topics[0]?.partitions[0]?.committedMetadata))
+      parts.coordinators.groups.requireSync(request.groupId);
     return answerAtTurnEnd;
   };
 }

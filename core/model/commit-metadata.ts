@@ -117,3 +117,11 @@ export function splitCountNote(metadata: Text): { count: number | null; rest: st
   const match = /(?:^| )blumfeld\.partitions:(\d+)$/.exec(text);
   return match === null ? { count: null, rest: text } : { count: Number(match[1]), rest: text.slice(0, match.index) };
 }
+
+/**
+ * Whether a sink or a replay of dead letters has made this commit. Their results survive a power cut, so they would be
+ * repeated if the commit did not.
+ */
+export function mustSurvivePowerCut(groupId: string, metadata: Text): boolean {
+  return /\.replay($|\.of\.)/.test(groupId) || /^(topicId|replay)$/.test(parseCommitMetadata(metadata).kind);
+}

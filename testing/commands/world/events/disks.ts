@@ -91,26 +91,46 @@ function flipRecord(directory: DataDirectory, folder: string, below: Below) {
   );
 }
 
-/** Cuts each segment to the size that it had at its last sync. The services' own folders keep everything, so they are ahead. */
-function dropUnsynced(world: World, directory: DataDirectory): void {
+function segmentsOf(directory: DataDirectory) {
+  return logFolders(directory).flatMap((folder) =>
+    fileNames(directory, folder)
+      .filter((name) => name.endsWith(".log"))
+      .map((name) => join(directory.path, folder, name))
+      .flatMap((file) => {
+        const status = statSync(file, { throwIfNoEntry: false });
+        return status === undefined ? [] : { file, ino: status.ino, size: status.size };
+      }),
+  );
+}
+
+/**
+ * Cuts each segment to the size that it had at its last sync, or when the operating system last wrote it back by itself.
+ * The services' own folders keep everything, so they are ahead.
+ */
+function dropUnsynced(world: World, directory: DataDirectory, writtenBack: ReturnType<typeof segmentsOf>): void {
   const lines = readFileSync(join(world.folder, "synced.txt"), "utf8").trimEnd().split("\n");
   const syncedBytes = new Map(lines.map((line) => line.split(" ").map(Number) as [number, number]));
-  for (const folder of logFolders(directory))
-    for (const name of fileNames(directory, folder).filter((each) => each.endsWith(".log"))) {
-      const file = join(directory.path, folder, name);
-      const { ino, size } = statSync(file);
-      const keptBytes = syncedBytes.get(ino) ?? 0;
-      if (keptBytes < size) truncateSync(file, keptBytes);
-    }
+  const oldBytes = new Map(writtenBack.map(({ ino, size }) => [ino, size]));
+  for (const { file, ino, size } of segmentsOf(directory)) {
+    const keptBytes = Math.max(syncedBytes.get(ino) ?? 0, oldBytes.get(ino) ?? 0);
+    if (keptBytes < size) truncateSync(file, keptBytes);
+  }
 }
 
 export const diskEvents: readonly WorldEvent[] = [
-  diskEvent("blackout", "the machine loses its power, and all that it has not synced", async (world, directory) => {
-    const { site } = world.machine;
-    await site.kill();
-    dropUnsynced(world, directory);
-    await site.start();
-  }),
+  diskEvent(
+    "blackout",
+    "the machine loses its power, and the newest writes that it has not synced",
+    async (world, directory) => {
+      const { site } = world.machine;
+      const writtenBack = segmentsOf(directory);
+      await world.placeOrders();
+      await world.judgeOutputs();
+      await site.kill();
+      dropUnsynced(world, directory, writtenBack);
+      await site.start();
+    },
+  ),
   diskEvent("rot", "bits flip in the metadata log, and beside every log", async (world, directory, below) => {
     whileFrozen(world, () => {
       harmDerivedFiles(directory, below, ["flip"]);
