@@ -12,9 +12,14 @@ type KeptLog = Pick<SlotFacts, "keptBytes" | "lagBytes">;
 /** Makes the reader drop its slot. The next run then finds a lost log. */
 export class SlotOverflow extends RetriableError {}
 
-export function checkKeptLog(config: Config, slot: string, facts: KeptLog | null): void {
+export function keptBytesBoundOf(config: Config): number {
   const bytesMax = Number(config[boundSetting] ?? 0);
-  if (facts !== null && bytesMax > 0 && facts.keptBytes > bytesMax)
+  return bytesMax > 0 ? bytesMax : Number.POSITIVE_INFINITY;
+}
+
+export function checkKeptLog(config: Config, slot: string, facts: KeptLog | null): void {
+  const bytesMax = keptBytesBoundOf(config);
+  if (facts !== null && facts.keptBytes > bytesMax)
     throw new SlotOverflow(
       `the database kept ${facts.keptBytes} bytes of its log for the slot ${slot}, and ${boundSetting} is ${bytesMax}. So the connector has dropped the slot, and has to read all tables again. Raise the setting if the database's disk has room`,
     );

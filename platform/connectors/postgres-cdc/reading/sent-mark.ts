@@ -1,6 +1,6 @@
 // Keeps an outbox's newest events in the database's log after they were sent, because a forced switch or a restore takes
 // a cluster's newest records. The slot is confirmed late, so a sequence beside the table says how far they were sent.
-import { errorMessage, type Logger } from "@blumfeld/core/base";
+import { errorMessage, type Logger, mebibyte } from "@blumfeld/core/base";
 import type { Session } from "../base/database.ts";
 import { lsnText } from "../base/lsn.ts";
 import { quoted } from "../base/sql.ts";
@@ -8,6 +8,8 @@ import type { SlotFacts } from "./slot.ts";
 
 /** A standby or a backup that is further behind than this lacks events that cannot be sent again. */
 export const sentKeptMs = 5 * 60_000;
+/** A busy database must not fill its disk for this, or lose the slot to `max_slot_wal_keep_size`. */
+export const sentKeptBytesMax = 64 * mebibyte;
 const stepMs = 1000;
 
 export class SentMark {
@@ -38,11 +40,12 @@ export class SentMark {
       return slot;
     }
     if (slot?.confirmedLsn == null) return slot;
-    const [mark] = await this.#session.query(`SELECT last_value::text AS lsn FROM ${this.#sequence}`);
-    const aheadBytes = Number(BigInt(mark!.lsn!) - slot.confirmedLsn);
+    const [mark] = await this.#attempt(`SELECT last_value::text AS lsn FROM ${this.#sequence}`);
+    const markLsn = BigInt(mark?.lsn ?? 0);
+    const aheadBytes = Number(markLsn - slot.confirmedLsn);
     // A mark beyond the log's end has come with a dump from another server.
     if (aheadBytes <= 0 || aheadBytes > slot.lagBytes) return slot;
-    return { ...slot, confirmedLsn: BigInt(mark!.lsn!), lagBytes: slot.lagBytes - aheadBytes };
+    return { ...slot, confirmedLsn: markLsn, lagBytes: slot.lagBytes - aheadBytes };
   }
 
   /** Gives up the kept events. `sent` is the result of `open`. */
@@ -51,8 +54,8 @@ export class SentMark {
   }
 
   /** Call this when the events after the stored offset are going to be sent, or the slot is new. */
-  reset(): Promise<void> {
-    return this.#attempt("SELECT setval($1, 1)", [this.#sequence]);
+  async reset(): Promise<void> {
+    await this.#attempt("SELECT setval($1, 1)", [this.#sequence]);
   }
 
   /** `eventLsn` is the commit of the newest event that was read. Without events, an idle database gets no writes. */
@@ -81,14 +84,15 @@ export class SentMark {
     this.#isWriting = false;
   }
 
-  async #attempt(statement: string, values: readonly string[] = []): Promise<void> {
-    if (this.#hasFailed) return;
+  async #attempt(statement: string, values: readonly string[] = []) {
+    if (this.#hasFailed) return [];
     try {
-      await this.#session.query(statement, values);
+      return await this.#session.query(statement, values);
     } catch (error) {
       this.#hasFailed = true;
       const fields = { sequence: this.#sequence, error: errorMessage(error) };
       this.#logger.warn(fields, "the relay cannot mark what it has sent, so it keeps no events for a forced switch");
+      return [];
     }
   }
 }

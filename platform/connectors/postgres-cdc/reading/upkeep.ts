@@ -8,10 +8,10 @@ import { isConfirmed, publicationOf } from "../base/settings.ts";
 import type { ReplicationStream } from "../replication/replication-stream.ts";
 import type { ChangeStream } from "./change-stream.ts";
 import { CheckPace } from "./check-pace.ts";
-import { checkKeptLog, keptLogReport } from "./kept-log.ts";
+import { checkKeptLog, keptBytesBoundOf, keptLogReport } from "./kept-log.ts";
 import type { Outbox } from "./outbox.ts";
 import type { Running } from "./running.ts";
-import { type SentMark, sentKeptMs } from "./sent-mark.ts";
+import { type SentMark, sentKeptBytesMax, sentKeptMs } from "./sent-mark.ts";
 import { noticeSetup } from "./setup-notices.ts";
 import { type SlotFacts, slotFacts } from "./slot.ts";
 import type { TableWatch } from "./table-watch.ts";
@@ -80,7 +80,7 @@ export class Upkeep {
     // ends the connection (wal_sender_timeout).
     if (this.#isDue("status", Number(config["status.update.interval.ms"] ?? 10_000))) this.#stream.sendStatus(true);
     this.#checkSilence();
-    const oldLsn = this.#sentMark?.takeConfirmable(performance.now(), housekeepingMs(systemTimers, sentKeptMs)) ?? null;
+    const oldLsn = this.#sentMark?.takeConfirmable(performance.now(), this.#sentKeptMs) ?? null;
     if (oldLsn !== null) this.#stream.confirm(oldLsn);
     if (this.#isWorking) return;
     this.#isWorking = true;
@@ -116,6 +116,11 @@ export class Upkeep {
       );
   }
 
+  get #sentKeptMs(): number {
+    const bytesMax = Math.min(sentKeptBytesMax, keptBytesBoundOf(this.#running.config) / 4);
+    return (this.#slotFacts?.lagBytes ?? 0) > bytesMax ? 0 : housekeepingMs(systemTimers, sentKeptMs);
+  }
+
   async #checkTables(): Promise<void> {
     await this.#watch.check();
     await this.#watch.publishNew();
@@ -142,6 +147,8 @@ export class Upkeep {
   async #place(): Promise<void> {
     const { config, queue, records, session } = this.#running;
     const lsn = this.#stream.receivedLsn;
+    // The server decodes its log from the slot on, and so first reports places before the stored offset.
+    if (lsn < this.#changes.startLsn) return;
     this.#running.catalog.keys.onReached(lsn);
     const heartbeatMs = Number(config["heartbeat.interval.ms"] ?? 0);
     if (heartbeatMs > 0 && this.#isDue("heartbeat", heartbeatMs)) {
