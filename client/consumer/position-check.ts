@@ -157,9 +157,16 @@ export class PositionCheck {
       );
     }
     if (isKnown) this.#host.freed(partition.truncate(sameUntil, end.leaderEpoch));
-    else this.#host.freed(partition.requireReset(target!));
+    else this.#host.freed(partition.requireReset(target!, { offset: position, isRecreated: false }));
     if (isKnown && sameUntil < position)
-      this.#tell({ topic, partition: index, reason: "beyondEnd", offset: position, nextOffset: partition.position });
+      this.#tell({
+        topic,
+        partition: index,
+        reason: "beyondEnd",
+        offset: position,
+        nextOffset: partition.position,
+        isTruncation: true,
+      });
     // The position has moved back. The last record before it may be from an earlier epoch than `end.leaderEpoch`. The leader's answer does not tell whether the
     // leader's log has that record. So the leader must be asked again, this time for the end of the earlier epoch.
     const isSettled = epochs.last < 0 || epochs.last >= end.leaderEpoch;

@@ -15,6 +15,8 @@ export interface PositionGap extends TopicPartitionInput {
   readonly nextOffset: number;
   /** With `diverged`: the copy has aborted transactions that were read from this offset on. The position may be unchanged. */
   readonly abortedFrom?: number | undefined;
+  /** With `beyondEnd`: the log is known to be unchanged before `nextOffset`, and has lost the records from there on. */
+  readonly isTruncation?: boolean | undefined;
   /** Set if it is unknown where the histories of the two topics part. */
   readonly isUncertain?: boolean | undefined;
 }

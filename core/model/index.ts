@@ -32,7 +32,7 @@ export {
   offsetsRetentionMs,
 } from "./offset-copy.ts";
 export { type OffsetCopyClients, OffsetCopyTopic } from "./offset-copy-topic.ts";
-export { withLeaderEpochs } from "./offset-epochs.ts";
+export { epochsFrom } from "./offset-epochs.ts";
 export * from "./old-message.ts";
 export * from "./record.ts";
 export * from "./record-batch.ts";

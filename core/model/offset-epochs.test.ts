@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { withLeaderEpochs } from "./offset-epochs.ts";
+import { epochsFrom } from "./offset-epochs.ts";
 
 test.each([
   [0, 10, 3, 3],
@@ -12,7 +12,7 @@ test.each([
   "a position in partition %i at %i with the epoch %i gives offset 10 the epoch %s",
   (partition, offset, leaderEpoch, wanted) => {
     const committed = { topic: "t", partition: 0, offset: 10 };
-    const found = withLeaderEpochs([committed], [{ topic: "t", partition, offset, leaderEpoch }]);
+    const found = [committed].map(epochsFrom([{ topic: "t", partition, offset, leaderEpoch }]));
     expect(found).toEqual([{ ...committed, leaderEpoch: wanted }]);
   },
 );

@@ -10,17 +10,14 @@ interface PlacedOffset {
 }
 
 /**
- * Gives offsets the epochs of a consumer's positions. A position that is further may have a later epoch, which ends
- * later too, and so causes no false alarm. An earlier position says nothing.
+ * Returns a function that gives an offset the epoch of a consumer's position. A position that is further may have a later
+ * epoch, which ends later too, and so causes no false alarm. An earlier position says nothing.
  */
-export function withLeaderEpochs<Offset extends PlacedOffset>(
-  offsets: readonly Offset[],
-  positions: readonly PlacedOffset[],
-): Offset[] {
+export function epochsFrom(positions: readonly PlacedOffset[]) {
   const keyOf = ({ partition, topic }: PlacedOffset) => topicPartitionKey(topic, partition);
   const byPartition = new Map(positions.map((position) => [keyOf(position), position]));
-  return offsets.map((offset) => {
+  return <Offset extends PlacedOffset>(offset: Offset): Offset => {
     const { leaderEpoch = -1, offset: reached = -1 } = byPartition.get(keyOf(offset)) ?? {};
     return leaderEpoch < 0 || reached < offset.offset ? offset : { ...offset, leaderEpoch };
-  });
+  };
 }

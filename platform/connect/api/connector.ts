@@ -284,6 +284,11 @@ export interface SinkTask {
    * as waiting, although its `put` succeeds.
    */
   readonly isRecovering?: boolean;
+  /**
+   * For a task that stores its offsets itself: the partition has lost its records from this offset on, as in a power cut,
+   * and others will come there. Called between `close` and `open`.
+   */
+  onTruncated?(partition: TopicPartition, offset: number): void;
   /** Called when the task gets partitions, before their first records. */
   open?(partitions: readonly TopicPartition[]): Promise<void> | void;
   /**

@@ -29,6 +29,8 @@ export class TargetTable {
   #starts: Offsets = new Map();
   /** The results of `offsetOf`, which is called for each record. */
   readonly #nextOffsets = new Map<string, number | null>();
+  /** For inputs that have lost their end: the table's offset at that time, and where the next records are. */
+  readonly #truncations = new Map<string, { readonly stored: number; readonly offset: number }>();
   newestRecordMs = 0;
   /** Whether a record came since the last commit, also a refused one. */
   isTouched = false;
@@ -87,8 +89,17 @@ export class TargetTable {
     const [position] = positionsIn(this.offsets, input);
     if (position?.divergence) this.#context.worker?.onDiverged?.({ topic, partition, ...position.divergence });
     offset = position?.nextOffset ?? null;
+    const truncation = this.#truncations.get(name);
+    if (truncation?.stored === offset) offset = truncation.offset;
     this.#nextOffsets.set(name, offset);
     return offset;
+  }
+
+  /** Lets the table take the records that have got the offsets of lost ones. Its next commit lowers its offset. */
+  onTruncated({ name }: Input, offset: number): void {
+    const stored = this.offsets.get(name) ?? 0;
+    if (stored > offset) this.#truncations.set(name, { stored, offset });
+    this.#nextOffsets.delete(name);
   }
 
   /** The offset at which the table once began to read an input or its ancestors. A rollback may go back to there. */
@@ -235,6 +246,7 @@ export class TargetTable {
         for (const name of replaced) this.offsets.delete(name);
         this.offsets.set(input, end);
         this.#nextOffsets.set(input, end);
+        this.#truncations.delete(input);
       }
       this.batch = null;
       this.#committedMs = nowMs;

@@ -102,6 +102,31 @@ test("a task whose files cannot be written is recovering until it has committed 
   expect([worker.task.isRecovering, await lab.ids()]).toEqual([false, [1, 2, 3]]);
 });
 
+test.each([
+  [[4], [1, 2, 3, 4]],
+  [
+    [4, 5],
+    [1, 2, 3, 4, 5],
+  ],
+  [
+    [4, 5, 6],
+    [1, 2, 3, 4, 5, 6],
+  ],
+])("the records %j, which have got the offsets of lost ones, are stored once", async (ids, wanted) => {
+  const { lab, worker } = await started();
+  await worker.commit();
+  lab.records = lab.records.slice(0, 1);
+  lab.produceIds(ids);
+  await worker.task.close();
+  worker.task.onTruncated([...worker.positions.keys()][0]!, 1);
+  await worker.open();
+  await worker.catchUp();
+  await worker.open();
+  await worker.catchUp();
+  await (await lab.start()).catchUp();
+  expect(await lab.ids()).toEqual(wanted);
+});
+
 test("a task that ends after a lost acknowledgement leaves the files, and the next repeats nothing", async () => {
   const { lab, worker } = await started();
   lab.after(/^commit/, outage);

@@ -128,6 +128,13 @@ export class IcebergSinkTask implements SinkTask {
     }
   }
 
+  onTruncated({ partition, topic }: TopicPartition, offset: number): void {
+    const input = this.#inputs.get(topic)?.[partition];
+    if (input === undefined) return;
+    input.stored &&= Math.min(input.stored, offset);
+    for (const target of this.#targets.values()) target.onTruncated(input, offset);
+  }
+
   /** Called for a record that the worker could not convert. Tables with keys will report that they lack its change. */
   skipped({ offset, partition, topic }: SinkRecord["original"], reason: string): void {
     if (this.#logOrder !== null) this.#skipped.push({ topic, partition, offset, reason });

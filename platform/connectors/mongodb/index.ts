@@ -1,8 +1,10 @@
 // The MongoDB connectors: Debezium's change data capture, and MongoDB's own source and sink. Tasks load the driver.
+
 import { type Config, type ConfigProblem, defineSink, defineSource, type SettingsOf } from "@blumfeld/connect";
 import { sameTasks } from "../base/same-tasks.ts";
 import { defaultUri, uriPlaces, uriProblems } from "./base/settings.ts";
 import { cdcSettings, cdcUri } from "./cdc/settings.ts";
+import { ignoresRepeats } from "./sink/repeats.ts";
 import { chainProblems, sinkSettings } from "./sink/settings.ts";
 import { sourceSettings } from "./source/settings.ts";
 
@@ -77,15 +79,7 @@ export const mongoSink = defineSink({
   settings: sinkSettings,
   validate: (settings, config) => [...uriProblems(...uriOf(config)), ...chainProblems(settings)],
   places: (config) => uriPlaces(...uriOf(config)),
-  ignoresRepeats(config) {
-    const hasOwnIds = !/^\s*$|BsonOid|\bUuidStrategy/i.test(config["document.id.strategy"] ?? "");
-    const writing = config["writemodel.strategy"] ?? "";
-    return (
-      Boolean(config["change.data.capture.handler"]) ||
-      /BusinessKey/i.test(writing) ||
-      (hasOwnIds && !/Insert/i.test(writing))
-    );
-  },
+  ignoresRepeats,
   start: () => sameTasks,
   startTask: async (context) => new (await import("./sink/task.ts")).MongoSinkTask(context),
 });

@@ -29,11 +29,14 @@ type Watched = Pick<Consumer, "assignment" | "progress" | "topicInfo">;
 type Offsets = (partitions: readonly TopicPartitionInput[]) => Promise<readonly (number | null)[]>;
 type Progress = Omit<InputProgress, "position">;
 
+type Rewind = PartitionOffset & Pick<PositionGap, "isTruncation">;
+
 /** Our connectors for change data capture and Debezium's give each record this header, which outlasts transforms. */
 const captureHeader = "__debezium.context.connectorName";
 
 /** Whether the gap comes from a change of the topic. Unlike a deleted range, the consumer does not meet it again. */
-const isTopicChange = ({ reason }: PositionGap): boolean => reason === "recreated" || reason === "diverged";
+const isTopicChange = ({ isTruncation, reason }: PositionGap): boolean =>
+  reason === "recreated" || reason === "diverged" || isTruncation === true;
 
 const logOf = (consumer: Pick<Consumer, "topicInfo">, topic: string): LogIdentity =>
   consumer.topicInfo(topic) ?? { id: uuidZero };
@@ -46,7 +49,7 @@ export class ConsumerWatch {
   readonly #unopened = new Set<string>();
   /** The gaps that the consumer has reported, and that have no notice yet. */
   #gaps: PositionGap[] = [];
-  readonly #rewinds: PartitionOffset[] = [];
+  readonly #rewinds: Rewind[] = [];
 
   constructor(board: NoticeBoard, marks: InputMarks, nowMs: () => number, wallMs?: () => number) {
     this.#ledger = new InputLedger(board, marks, nowMs, wallMs);
@@ -56,8 +59,9 @@ export class ConsumerWatch {
   readonly onGap = (gap: PositionGap): void => {
     this.#gaps.push(gap);
     if (gap.reason === "recreated") this.onAssigned([gap]);
-    if (gap.reason === "diverged")
-      this.#rewinds.push({ topic: gap.topic, partition: gap.partition, offset: gap.nextOffset });
+    const { isTruncation, nextOffset: offset, partition, reason, topic } = gap;
+    if (reason === "diverged" || isTruncation)
+      this.#rewinds.push({ topic, partition, offset, ...(isTruncation && { isTruncation }) });
   };
 
   /** For a reader that has found its own offsets ahead of a copy, and has moved back by itself. */
@@ -73,8 +77,8 @@ export class ConsumerWatch {
     return this.#ledger.stoppingNotice !== undefined;
   }
 
-  /** Call this after `settle`. Returns the offsets to which the reader has to move back, because it is ahead of a copy. */
-  takeRewinds(): PartitionOffset[] {
+  /** Call this after `settle`. Returns the offsets to which the reader has to move back, because it is ahead of its log. */
+  takeRewinds(): Rewind[] {
     return this.#rewinds.splice(0);
   }
 

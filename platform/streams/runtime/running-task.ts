@@ -176,7 +176,7 @@ export class RunningTask {
    * Passes on the updates that the cache has kept back. Returns the offsets to commit: those that have changed since the last commit, or all if windows were
    * closed since then. An offset whose copy is due is committed again as it is.
    */
-  flush(copies: Pick<OffsetCopies, "isDue">): CommittedOffset[] {
+  flush(copies: Pick<OffsetCopies, "isDue">, withEpoch = (offset: CommittedOffset) => offset): CommittedOffset[] {
     const { task } = this;
     const offsets = task.flush();
     const hasSent = metadataOf(-1, task.sentTimes) !== this.#committedTimes;
@@ -184,8 +184,12 @@ export class RunningTask {
       const before = this.#committed.get(topic);
       const offset = offsets.get(topic) ?? before?.offset;
       if (offset === undefined) return [];
-      if (offset === before?.offset && !hasSent) return copies.isDue(before) ? [before] : [];
-      return [{ topic, partition, offset, metadata: metadataOf(task.partitionTime(topic), task.sentTimes) }];
+      const position = withEpoch({ topic, partition, offset });
+      // After a truncation, other records may lead to the same offset.
+      const isSame = offset === before?.offset && (position.leaderEpoch ?? before.leaderEpoch) === before.leaderEpoch;
+      if (isSame && !hasSent) return copies.isDue(before) ? [before] : [];
+      const metadata = metadataOf(task.partitionTime(topic), task.sentTimes);
+      return [{ ...(isSame && before), ...position, metadata }];
     });
   }
 

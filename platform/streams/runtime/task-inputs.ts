@@ -1,7 +1,7 @@
 // The partitions that an instance's tasks read. Fetched records go to their tasks, and what a task cannot take yet is not fetched.
 import type { CommittedOffset, Consumer, Message, TopicPartitionInput } from "@blumfeld/client";
 import type { Clock } from "@blumfeld/core/base";
-import { withLeaderEpochs } from "@blumfeld/core/model";
+import { epochsFrom } from "@blumfeld/core/model";
 import type { RecordPreparation } from "./record-preparation.ts";
 import { placeOf } from "./restore.ts";
 import type { RunningTask, TaskInput } from "./running-task.ts";
@@ -74,9 +74,9 @@ export class TaskInputs {
     return lag === undefined ? null : lag + this.#preparation.heldCount(input);
   }
 
-  /** Returns the offsets as they are committed. */
-  withEpochs(offsets: readonly CommittedOffset[]): CommittedOffset[] {
-    return withLeaderEpochs(offsets, this.#consumer.positions());
+  /** Returns a function that adds its leader epoch to an offset that is to be committed. */
+  epochs(): (offset: CommittedOffset) => CommittedOffset {
+    return epochsFrom(this.#consumer.positions());
   }
 
   /** Tells the tasks how far the consumer has come in their partitions, also past records that it does not hand out. */

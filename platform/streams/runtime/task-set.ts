@@ -185,13 +185,14 @@ export class TaskSet {
     const { confirmedMs } = this.#lease;
     this.#inputs.passOnPositions();
     const { copies } = this.#commits;
-    let offsets = this.#pace.flush(() => tasks.map((task) => task.flush(copies)));
+    const withEpoch = this.#inputs.epochs();
+    let offsets = this.#pace.flush(() => tasks.map((task) => task.flush(copies, withEpoch)));
     // A record counts as processed only when the asynchronous functions are done that were called for it.
     while (this.isWaiting) {
       for (const { task } of tasks) task.release();
       if (this.isWaiting) await Promise.race(tasks.flatMap(({ task }) => (task.isWaiting ? [task.ended()] : [])));
       for (const { task } of tasks) task.release();
-      offsets = tasks.map((task) => task.flush(copies));
+      offsets = tasks.map((task) => task.flush(copies, withEpoch));
     }
     // A timer may have changed a store that has no changelog. Then there are no records and no offsets, but the store has to be committed.
     const hasChanges =
@@ -200,7 +201,7 @@ export class TaskSet {
       tasks.some(({ uncommittedBytes }) => uncommittedBytes > 0);
     if (hasChanges) {
       await this.#beforeCommit?.();
-      await this.#commits.commit(this.#inputs.withEpochs(offsets.flat()), async () => {
+      await this.#commits.commit(offsets.flat(), async () => {
         // The handler of refused records has run only now.
         await this.#beforeCommit?.();
         await Promise.all(tasks.map((task) => task.saveOnlyCopies()));

@@ -2,6 +2,7 @@
 import { cpSync, mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { catalogService } from "@blumfeld/catalog";
 import { Admin, Consumer, Producer } from "@blumfeld/client";
 import { startConnect } from "@blumfeld/connect";
 import { connectors } from "@blumfeld/connectors";
@@ -23,6 +24,7 @@ test("they skip no new record, and report the lost ones", async () => {
   const dataDirectory = join(folder, "data");
   const file = join(folder, "lines");
   const port = await freePort();
+  const catalogPort = await freePort();
   const bootstrapServers = `127.0.0.1:${port}`;
   const properties = { "group.initial.rebalance.delay.ms": 0, "group.streams.initial.rebalance.delay.ms": 0 };
 
@@ -45,6 +47,8 @@ test("they skip no new record, and report the lost ones", async () => {
 
   async function runReaders(isFirst: boolean, wanted: readonly number[]): Promise<void> {
     const common = { bootstrapServers, port: 0 };
+    const warehouse = join(folder, "warehouse");
+    const catalog = await startService(catalogService, { ...common, port: catalogPort, properties: { warehouse } });
     const worker = await startConnect({ ...common, plugins: connectors });
     const sql = await startService(sqlServiceOf(connectors), {
       ...common,
@@ -57,14 +61,22 @@ test("they skip no new record, and report the lost ones", async () => {
     const queries = new KsqlClient({ url: ksql.url });
     try {
       if (isFirst) {
-        const config = {
-          "connector.class": "FileStreamSink",
-          "value.converter": "StringConverter",
-          topics: "input",
-          file,
-        };
-        const headers = { "content-type": "application/json" };
-        await fetch(`${worker.url}/connectors/lines/config`, { method: "PUT", headers, body: JSON.stringify(config) });
+        const put = (name: string, config: Record<string, string>) =>
+          fetch(`${worker.url}/connectors/${name}/config`, {
+            method: "PUT",
+            headers: { "content-type": "application/json" },
+            body: JSON.stringify({ topics: "input", ...config }),
+          });
+        await put("lines", { "connector.class": "FileStreamSink", "value.converter": "StringConverter", file });
+        await put("lake", {
+          "connector.class": "IcebergSink",
+          "value.converter": "JsonConverter",
+          "value.converter.schemas.enable": "false",
+          "iceberg.catalog.uri": catalog.url,
+          "iceberg.tables": "a.numbers",
+          "iceberg.tables.auto-create-enabled": "true",
+          "iceberg.control.commit.interval-ms": "500",
+        });
         const client = await GatewayClient.open({ url: sql.url }, {});
         const table = (name: string, topic: string) => `CREATE TABLE ${name} (n INT) WITH ('connector' = 'kafka',
           'topic' = '${topic}', 'format' = 'json', 'scan.startup.mode' = 'earliest-offset',
@@ -77,15 +89,21 @@ test("they skip no new record, and report the lost ones", async () => {
       }
       await expect.poll(() => numbersIn(readFileSync(file, "utf8")), patiently).toEqual(wanted);
       for (const topic of ["of-sql", "of-ksql"]) await expect.poll(() => outputOf(topic), patiently).toEqual(wanted);
+      const table = async () => (await fetch(`${catalog.url}/v1/namespaces/a/tables/numbers`)).text();
+      const rowCount = async () =>
+        [...(await table()).matchAll(/"total-records":\s*"(\d+)"/g)].map(([, n]) => Number(n));
+      await expect.poll(async () => Math.max(...(await rowCount())), patiently).toBe(wanted.length);
       const holders = async () => [
+        await (await fetch(`${worker.url}/connectors/lake/status`)).json(),
         await (await fetch(`${worker.url}/connectors/lines/status`)).json(),
         ...(await listJobs({ url: sql.url })),
         ...(await queries.notices()),
       ];
       const reported = async () => (await holders()).filter((one) => JSON.stringify(one).includes("recreated:input-0"));
-      await expect.poll(reported, patiently).toHaveLength(isFirst ? 0 : 3);
+      await expect.poll(reported, patiently).toHaveLength(isFirst ? 0 : 4);
     } finally {
       await Promise.all([worker.close(), sql.close(), ksql.close()]);
+      await catalog.close();
     }
   }
 

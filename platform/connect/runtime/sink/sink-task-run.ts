@@ -6,9 +6,9 @@
 //   the end              flush, commit, close. What `put` has not accepted is not committed
 //   a gap in the input   its notice is stored after `put` has accepted the records before it, and before it gets one behind it
 
-import type { Message, PartitionOffset, Subscription } from "@blumfeld/client";
+import type { CommittedOffset, Message, PartitionOffset, Subscription } from "@blumfeld/client";
 import { OneAtATime } from "@blumfeld/core/base";
-import { withLeaderEpochs } from "@blumfeld/core/model";
+import { epochsFrom } from "@blumfeld/core/model";
 import type { CrashWatch } from "@blumfeld/service/notices";
 import { RetriableError, type SinkTask } from "../../api/connector.ts";
 import type { TopicPartition } from "../../api/partition.ts";
@@ -62,6 +62,9 @@ export class SinkTaskRun {
   /** The reports of refused records that are still being written, to the dead letter queue or the log. */
   readonly #reports = new Set<Promise<void>>();
   #hasFailedFlush = false;
+  #hasFailedCommit = false;
+  /** What the group had committed when a partition was opened. */
+  readonly #resumed = new WeakMap<TopicPartition, CommittedOffset | null>();
   /**
    * Why the report of a refused record could not be written. From then on, no offsets are committed: the sink may count the record as done, and after a commit
    * nobody would read it again.
@@ -152,6 +155,8 @@ export class SinkTaskRun {
       await this.#calls.run(() => this.#release(this.#offsets.assignment, true));
       this.#isEnded = true;
     }
+    // What a sink has not finished at a clean stop, such as an open object, it drops unwritten.
+    if (this.#failure === null && !this.#hasFailedFlush && !this.#hasFailedCommit) this.#parts.crashWatch?.onStored();
   }
 
   async #iterate(task: SinkTask): Promise<void> {
@@ -271,11 +276,16 @@ export class SinkTaskRun {
     for (const rewind of watch.takeRewinds()) await this.#moveBack(task, rewind);
   }
 
-  /** Opens a partition again in which the sink was ahead of the topic's copy, because its offsets go back. */
-  async #moveBack(task: SinkTask, { offset, ...place }: PartitionOffset): Promise<void> {
+  /** Opens a partition again in which the sink was ahead of the log, because its offsets go back. */
+  async #moveBack(
+    task: SinkTask,
+    { isTruncation, offset, ...place }: PartitionOffset & { isTruncation?: boolean },
+  ): Promise<void> {
     for (const partition of this.#offsets.own([place])) {
       this.#batch?.drop([partition]);
+      this.#resumed.delete(partition);
       await task.close?.([partition]);
+      if (isTruncation) task.onTruncated?.(partition, offset);
       this.#offsets.restart(partition);
       this.seek(partition, offset);
       await task.open?.([partition]);
@@ -345,12 +355,14 @@ export class SinkTaskRun {
         offset,
         metadata: watch.commitMetadataOf(place),
       }));
-      await consumer.commit(withLeaderEpochs(list, consumer.positions()));
+      await consumer.commit(list.map(epochsFrom(consumer.positions())));
       this.#offsets.committed(offsets);
+      this.#hasFailedCommit = false;
       covering?.onStored();
       counts.active = 0;
       counts.onOffsetCommit(true, control.clock.monotonicMs() - beganMs);
     } catch (error) {
+      this.#hasFailedCommit = true;
       // The commit has failed, so the next one has these offsets too. If the partitions have gone to another task, that one reads the records again.
       counts.onOffsetCommit(false, control.clock.monotonicMs() - beganMs);
       control.logger.warn({ ...control.id, error: String(error) }, "the offsets were not committed");
@@ -372,24 +384,21 @@ export class SinkTaskRun {
         // A task that is told to end hands no more records over, so it needs no position.
         if (!this.#parts.control.signal.aborted) throwRetriable(error);
       });
+      await this.#readEpochs(own);
       await this.#task?.open?.(own);
-      const sought = [...this.#seeks];
       this.#applySeeks();
-      await this.#seekWithEpochs(sought);
     });
   }
 
   /** A sink with offsets of its own has no leader epochs for them, but its group has them for the same offsets. */
-  async #seekWithEpochs(sought: readonly (readonly [TopicPartition, number])[]): Promise<void> {
+  async #readEpochs(partitions: readonly TopicPartition[]): Promise<void> {
     const { consumer, control } = this.#parts;
-    if (sought.length === 0 || control.signal.aborted) return;
-    const partitions = sought.map(([partition]) => partition);
+    if (this.#task?.onTruncated === undefined || partitions.length === 0 || control.signal.aborted) return;
     const committed = await consumer.committed(partitions, { signal: control.signal }).catch((error: unknown) => {
       control.logger.warn({ ...control.id, err: error }, "the sink's offsets cannot be compared with the log");
       return [];
     });
-    for (const [at, [partition, offset]] of sought.entries())
-      if (committed[at]?.offset === offset) consumer.seek(partition, offset, committed[at]);
+    for (const [at, partition] of partitions.entries()) this.#resumed.set(partition, committed[at] ?? null);
   }
 
   #lose(partitions: readonly TopicPartition[], isOwner: boolean): Promise<void> {
@@ -441,7 +450,8 @@ export class SinkTaskRun {
     if (seeks.size === 0) return;
     this.#seeks = new Map();
     for (const [partition, offset] of seeks) {
-      this.#parts.consumer.seek(partition, offset);
+      const resumed = this.#resumed.get(partition);
+      this.#parts.consumer.seek(partition, offset, resumed?.offset === offset ? resumed : {});
       this.#offsets.seeked(partition, offset);
       this.#sought.set(partition, offset);
       this.#parts.watch.onSeek(partition);

@@ -15,7 +15,7 @@ export const debeziumJdbcSink = defineSink({
   validate: debeziumProblems,
   places: (config) => databasePlaces(config, "write"),
   followsChanges: true,
-  ignoresRepeats: (config) => config["insert.mode"]?.trim().toLowerCase() === "upsert",
+  ignoresRepeats: (config) => /^\s*(upsert|update)\s*$/i.test(config["insert.mode"] ?? ""),
   start: () => sameTasks,
   copies: async (context) => (await import("./copies.ts")).debeziumCopies(context),
   startTask: async (context) => (await import("./plan.ts")).startDebeziumTask(context),

@@ -14,7 +14,7 @@ export const jdbcSink = defineSink({
   validate: sinkProblems,
   places: (config) => databasePlaces(config, "write"),
   followsChanges: true,
-  ignoresRepeats: (config) => config["insert.mode"]?.trim().toLowerCase() === "upsert",
+  ignoresRepeats: (config) => /^\s*(upsert|update)\s*$/i.test(config["insert.mode"] ?? ""),
   start: () => sameTasks,
   copies: async (context) => (await import("./copies.ts")).sinkCopies(context),
   startTask: async (context) => (await import("./plan.ts")).startSinkTask(context),
