@@ -2,7 +2,7 @@
 // producer, and polls again. Calls of the task never overlap.
 
 import type { ProducerRecord } from "@blumfeld/client";
-import { sleep } from "@blumfeld/core/base";
+import { sleep, timedOut, within } from "@blumfeld/core/base";
 import type { SourceOffset, SourceTask } from "../../api/connector.ts";
 import type { SourceRecord } from "../../api/record.ts";
 import { type SourcePipeline, StageError } from "../../pipeline/pipeline.ts";
@@ -18,6 +18,9 @@ import type { SourceTopics } from "./source-topics.ts";
 
 /** How long a poll without records takes at least. A source that returns immediately when it has none would otherwise keep the processor busy. */
 const emptyPollMsMin = 50;
+/** A poll with this many records shows a backlog, for which a transaction of each poll would double the CPU time. */
+const backlogRecordsMin = 200;
+const gatheringMsMax = 250;
 
 export interface SourceTaskParts {
   readonly control: TaskControl;
@@ -30,12 +33,16 @@ export interface SourceTaskParts {
   readonly sizes: RecordSizes;
   readonly retrier: TaskRetrier;
   readonly counts: TaskCounts;
+  /** Whether the polls of a backlog may share a transaction. */
+  readonly gathersBacklog?: boolean;
 }
 
 export class SourceTaskRun {
   readonly #parts: SourceTaskParts;
   readonly #turns: Turns;
   readonly #proofs: SourceProofs;
+  /** Until when the open transaction takes further polls. Null if none waits for them. */
+  #gatheringEndMs: number | null = null;
 
   constructor(parts: SourceTaskParts) {
     this.#parts = parts;
@@ -49,12 +56,12 @@ export class SourceTaskRun {
     try {
       while (!control.signal.aborted) {
         const stored = control.isPaused ? await delivery.rest() : null;
-        if (stored === null) await this.#pollOnce();
-        else {
+        if (stored !== null) {
           await this.#commit(stored);
           await control.resumed();
         }
-        await this.#commit(await delivery.afterPoll());
+        const polled = stored === null ? await this.#pollOnce() : undefined;
+        if (!this.#gathers(polled ?? [])) await this.#commit(await delivery.afterPoll());
         this.#proofs.onWritten(delivery.writtenBatchCount);
         await nextTurn(control.timers);
       }
@@ -66,17 +73,45 @@ export class SourceTaskRun {
     await this.#commit(stored);
   }
 
-  async #pollOnce(): Promise<void> {
+  /** Whether the transaction with these records stays open for the next poll. */
+  #gathers(polled: readonly SourceRecord[]): boolean {
+    const { control, gathersBacklog } = this.#parts;
+    const nowMs = control.clock.monotonicMs();
+    const endMs = this.#gatheringEndMs ?? nowMs + gatheringMsMax;
+    const isBacklog = gathersBacklog === true && polled.length >= backlogRecordsMin;
+    const gathers = isBacklog && nowMs < endMs && !polled.some(({ isMilestone }) => isMilestone);
+    this.#gatheringEndMs = gathers ? endMs : null;
+    return gathers;
+  }
+
+  /** A poll may wait long for records, and those of a backlog's end must not wait with it. */
+  async #poll(): Promise<readonly SourceRecord[] | null> {
+    const { control, delivery, retrier, task } = this.#parts;
+    const polling = retrier.call(() => task.poll());
+    if (this.#gatheringEndMs === null) return polling;
+    const leftMs = Math.max(0, this.#gatheringEndMs - control.clock.monotonicMs());
+    const early = await within(control.timers, leftMs, polling);
+    if (early !== timedOut) return early;
+    this.#gatheringEndMs = null;
+    const committing = Promise.resolve(delivery.afterPoll());
+    await Promise.allSettled([committing, polling]);
+    await this.#commit(await committing);
+    return polling;
+  }
+
+  /** Resolves with the records, if some were sent. */
+  async #pollOnce(): Promise<readonly SourceRecord[] | undefined> {
     const { control, counts, delivery, marks, retrier, task } = this.#parts;
     const beganMs = control.clock.monotonicMs();
-    const polled = await retrier.call(() => task.poll());
+    const polled = await this.#poll();
     if (polled === null) return;
     const tookMs = control.clock.monotonicMs() - beganMs;
     const report = task.report?.();
     control.noticed(report?.notice ?? null, report?.tablesByLine);
     if (polled.length === 0) {
       this.#proofs.onPolled(task);
-      return sleep(control.timers, Math.max(0, emptyPollMsMin - tookMs), control.signal);
+      await sleep(control.timers, Math.max(0, emptyPollMsMin - tookMs), control.signal);
+      return;
     }
     counts.onBatch(polled.length, tookMs);
     const batch = await this.#convert(polled);
@@ -90,6 +125,7 @@ export class SourceTaskRun {
     counts.evidence.onTotals(counts.read, counts.errors.recordsSkipped);
     await counts.dropNotice?.update(counts.evidence.droppedInBulk);
     if (room !== null) await room;
+    return polled;
   }
 
   /** Waits until the batch may be sent. Resolves with false if the task has to end first. */

@@ -121,8 +121,9 @@ export async function runSourceTask(start: SourceTaskStart, control: TaskControl
     const topicBytesMax = (topic: string) => topics.bytesMax(topic);
     const sizes = new RecordSizes({ producer: producerOptions, topicBytesMax, clock: control.clock });
     const runParts = { control, task, pipeline, errors, delivery, topics, sizes, retrier, counts };
+    const gathersBacklog = transactionalId !== null && config["transaction.boundary"] === undefined;
     // A transaction stores the offset together with its records.
-    await new SourceTaskRun({ ...runParts, marks: transactionalId === null ? marks : null }).run();
+    await new SourceTaskRun({ ...runParts, gathersBacklog, marks: transactionalId === null ? marks : null }).run();
   } finally {
     await closers.close();
   }
