@@ -16,11 +16,13 @@ function setUp() {
 }
 
 test.each([
-  [10, 400],
-  [1000, 8000],
-])("after a checkpoint of %i ms, results wait for %i ms", (tookMs, delayMs) => {
+  [[10], 400],
+  [[1000], 8000],
+  [[10, 1000, 1000], 400],
+  [[10, 1000, 900, 1000], 7200],
+])("after checkpoints of %j ms, results wait for %i ms", (durations, delayMs) => {
   const { checkpoints, delays } = setUp();
-  checkpoints.onCheckpoint(tookMs);
+  for (const tookMs of durations) checkpoints.onCheckpoint(tookMs);
   expect(delays).toEqual([]);
   checkpoints.onResults();
   checkpoints.onResults();

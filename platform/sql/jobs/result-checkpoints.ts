@@ -4,6 +4,8 @@ import type { Clock, TimerHandle, Timers } from "@blumfeld/core/base";
 const pauseMsMin = 400;
 /** After a checkpoint, the job works at least this many times as long as the checkpoint has taken. */
 const pauseFactor = 8;
+/** One slow sync does not make checkpoints expensive, so the quickest of this many counts. */
+const recentCount = 3;
 
 export interface ResultCheckpointsOptions {
   readonly clock: Clock;
@@ -15,6 +17,7 @@ export interface ResultCheckpointsOptions {
 export class ResultCheckpoints {
   readonly #options: ResultCheckpointsOptions;
   #earliestMs = 0;
+  #recentMs: readonly number[] = [];
   #timer: TimerHandle | null = null;
   #isEnded = false;
 
@@ -29,16 +32,21 @@ export class ResultCheckpoints {
     const timer = timers.after(Math.max(0, this.#earliestMs - clock.monotonicMs()), async () => {
       await take();
       // No checkpoint was possible, as during a snapshot. The next results ask again.
-      if (this.#timer === timer) this.onCheckpoint(0);
+      if (this.#timer === timer) this.#pause(pauseMsMin);
     });
     this.#timer = timer;
   }
 
   /** Call this after each checkpoint, whatever has caused it. It has committed all results so far. */
   onCheckpoint(tookMs: number): void {
+    this.#recentMs = [...this.#recentMs, tookMs].slice(-recentCount);
+    this.#pause(Math.max(pauseMsMin, pauseFactor * Math.min(...this.#recentMs)));
+  }
+
+  #pause(pauseMs: number): void {
     this.#timer?.cancel();
     this.#timer = null;
-    this.#earliestMs = this.#options.clock.monotonicMs() + Math.max(pauseMsMin, pauseFactor * tookMs);
+    this.#earliestMs = this.#options.clock.monotonicMs() + pauseMs;
   }
 
   cancel(): void {
