@@ -40,7 +40,9 @@ export function groupUsers(
     keepers.set(topic, group);
   }
   const ofProtocol = states.flatMap(({ listed }) => (groupTypeOf(listed.type) === "streams" ? listed.groupId : []));
-  const applications = new Set([...kept.keys(), ...ofProtocol]);
+  // A replay of dead letters keeps the copies of its positions in a topic with such a name too.
+  const keeping = [...kept.keys()].filter((group) => !group.endsWith(".replay"));
+  const applications = new Set([...keeping, ...ofProtocol]);
   const written = new Map<string, string[]>();
   for (const { topics: own, transactionalId } of producers) {
     const [group = groupBefore(transactionalId ?? "", applications)] = [...own.keys()].flatMap(
