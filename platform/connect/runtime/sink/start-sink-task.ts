@@ -69,9 +69,12 @@ export async function runSinkTask(start: SinkTaskStart, control: TaskControl): P
     closers.add(() => consumer.close());
     const retrier = new TaskRetrier(control, settings.get("blumfeld.task.retry.timeout.ms"));
     closers.add(() => retrier.close());
-    const appends = connector.ignoresRepeats?.(config) === false;
-    const crashWatch = appends ? new CrashWatch(notices, inputMarks, `task-${id.task}`) : undefined;
-    await crashWatch?.onStart("A sink that upserts by a key stores a repeated record only once.");
+    const acceptsRepeats = config["blumfeld.exactly.once"]?.trim().toLowerCase() === "false";
+    const isWatched = connector.ignoresRepeats?.(config) === false && !acceptsRepeats;
+    const crashWatch = isWatched ? new CrashWatch(notices, inputMarks, `task-${id.task}`) : undefined;
+    await crashWatch?.onStart(
+      "Let the sink upsert by a key if it can, or set blumfeld.exactly.once=false to accept repeats.",
+    );
     const run = new SinkTaskRun({
       crashWatch,
       control,
