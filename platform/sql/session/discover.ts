@@ -55,9 +55,6 @@ export async function discoverTopics(
   }
 }
 
-const olderRecordsHint = (topic: string): string =>
-  `The statement fits only the newest records of ${topic}. Older records have other fields or types, so their values may be read as null. Use CAST, or declare the table with CREATE TABLE.`;
-
 /** The warnings for a statement that reads these tables, if it reads topics by their names. */
 export function topicHints(uses: readonly TableUse[], { state }: Session): string[] {
   const { found, tables } = state.catalogs.topics;
@@ -66,12 +63,7 @@ export function topicHints(uses: readonly TableUse[], { state }: Session): strin
     const description = found.get(name)?.description;
     const isByName = state.catalogs.find(path)?.table === tables.get(name);
     if (operation !== "read" || description === undefined || !isByName || name.endsWith(recordsSuffix)) return [];
-    const { newest, records } = found.get(name)!;
-    const ignoresOlder = table.columns === newest.columns && newest.columns !== records.columns;
-    return [
-      (table.primaryKey === null ? recordsHint : rowsHint)(topicOf(name), description) ?? [],
-      ignoresOlder ? olderRecordsHint(topicOf(name)) : [],
-    ].flat();
+    return (table.primaryKey === null ? recordsHint : rowsHint)(topicOf(name), description) ?? [];
   });
   return [...new Set(hints)];
 }

@@ -84,19 +84,6 @@ describe("the columns of a topic", () => {
     expect(await valuesOf("sales")).toEqual(expect.arrayContaining(['{"total":0.25}', '{"total":1.0,"coupon":"y"}']));
   });
 
-  test("are those of the newest records if the statement needs that, with a warning", async () => {
-    await fill("retyped", ['{"total":"many"}', ...Array<string>(60).fill('{"total":10}')]);
-    const warningsOf = async (statement: string) => {
-      const execution = await start({ "execution.runtime-mode": "batch" }, statement);
-      await finalRows(execution);
-      return (
-        execution.warnings?.filter((warning) => warning.includes("only the newest records of retyped")).length ?? 0
-      );
-    };
-    expect(await warningsOf("SELECT SUM(total) FROM retyped")).toBe(1);
-    expect(await warningsOf("SELECT COUNT(total) FROM retyped")).toBe(0);
-  });
-
   test("include the field of one record among thousands, if a query names it", async () => {
     await fill(
       "rare",
