@@ -1,6 +1,12 @@
 // The texts are those that released versions have committed.
 import { expect, test } from "vitest";
-import { type CommitMetadata, commitMetadataText, parseCommitMetadata, withCountNote } from "./commit-metadata.ts";
+import {
+  type CommitMetadata,
+  commitMetadataText,
+  mustSurvivePowerCut,
+  parseCommitMetadata,
+  withCountNote,
+} from "./commit-metadata.ts";
 
 test.each<[string, CommitMetadata]>([
   ["", { kind: "none" }],
@@ -21,4 +27,15 @@ test.each<[string, CommitMetadata]>([
   expect(parseCommitMetadata(text)).toEqual(parsed);
   expect(parseCommitMetadata(withCountNote(text || null, 4))).toEqual(parsed);
   expect(commitMetadataText(parsed)).toBe(text);
+});
+
+test.each([
+  ["connect-orders", "topic-id=abc", true],
+  ["orders.dead.replay", "", true],
+  ["orders.dead.replay.of.billing", null, true],
+  ["own-name", "groups", true],
+  ["billing", "", false],
+  ["billing.replays", "blumfeld-worker::", false],
+])("a commit of %s with the metadata %j is synced: %s", (groupId, metadata, wanted) => {
+  expect(mustSurvivePowerCut(groupId, metadata)).toBe(wanted);
 });

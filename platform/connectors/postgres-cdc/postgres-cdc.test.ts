@@ -167,6 +167,18 @@ test("damaged messages and wrong settings are named", () => {
   expect(() => readPosition({ file: "x" })).toThrow("the offset has no lsn");
 });
 
+test("a relay that has sent more than its cluster has fails until the user chooses", () => {
+  const start = (sentLsn: bigint, strategy = "", facts: object = {}) => {
+    const settings = { "blumfeld.outbox.table": "public.o", "blumfeld.outbox.format": "records" };
+    const ofRelay = { ...config, ...settings, "offset.mismatch.strategy": strategy };
+    const sentSlot = { ...slot, confirmedLsn: sentLsn };
+    return startPlan({ config: ofRelay, stored: at(200), hasStarted: false, slot, sentSlot, ...facts }).reads;
+  };
+  expect(() => start(201n)).toThrow(/The database still has them.*resume=offset/);
+  expect([start(200n), start(201n, "trust_offset"), start(201n, "trust_slot")]).toEqual(["log", "log", "log"]);
+  expect(() => start(300n, "", { stored: at(50) })).toThrow("begins at 0/64");
+});
+
 test("an outbox's relay that has lost its place is not told to read its table again", () => {
   const ofRelay = { ...config, "blumfeld.outbox.table": "public.o", "blumfeld.outbox.format": "records" };
   const facts = { config: ofRelay, stored: at(50), hasStarted: false };

@@ -5,6 +5,7 @@ import { idOfCopy } from "@blumfeld/core/model";
 import { expect, test } from "vitest";
 import type { ConnectorHost, SourceOutput } from "../connector.ts";
 import { InputGaps } from "./input-gaps.ts";
+import { splitName } from "./split-places.ts";
 
 const place = { topic: "events", partition: 0 };
 const deleted = (offset: number, nextOffset: number): PositionGap => ({
@@ -125,4 +126,16 @@ test("a job that has read another copy of the same topic gets a notice, and does
   sibling.topicInfo = () => topic;
   await gaps.resumeAt(copyAt("g"), place, 0);
   expect([await gaps.resumeAt(sibling, place, 8), events]).toEqual([8, ["diverged 8 to 8", "at 8"]]);
+});
+
+test("a leader epoch counts only for its own offset and topic", async () => {
+  const { gaps } = watched();
+  const split = splitName(place);
+  await gaps.resumeAt(consumerAt(0), place, 0);
+  expect(gaps.epochBefore(split, 0)).toBe(-1);
+  gaps.noteEpoch(split, 8, 3);
+  await gaps.resumeAt(consumerAt(8), place, 8);
+  expect([8, 9].map((offset) => gaps.epochBefore(split, offset))).toEqual([3, -1]);
+  await gaps.resumeAt(consumerAt(8, "copy"), place, 8);
+  expect(gaps.epochBefore(split, 8)).toBe(-1);
 });
