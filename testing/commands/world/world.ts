@@ -57,6 +57,8 @@ export class World implements AsyncDisposable {
   /** The parts that the running build does not have. */
   absentParts: readonly Part[] = [];
   partitionCount = 2;
+  /** How often the primary site has changed. */
+  moveCount = 0;
   /** When each step began, by a correct clock. */
   readonly #stepTimesMs = [this.clocks.trueMs];
   readonly #works = new Map<Part, Work>();
@@ -105,6 +107,7 @@ export class World implements AsyncDisposable {
   /** From now on, the users are given this site. */
   moveTo(site: Site, isUnplanned: boolean): void {
     this.machine.site = site;
+    this.moveCount++;
     const held = [...this.held.keys()].map(({ name }) => name);
     for (const part of this.#works.keys()) this.#moves.set(part, { held, isUnplanned, lastOrderId: this.lastOrderId });
   }

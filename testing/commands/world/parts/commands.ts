@@ -67,21 +67,36 @@ export const repartition: Part = {
   neededPath,
   async start(world) {
     const source = "shop-keyed";
-    const target = "shop-keyed-v2";
+    let version = 2;
+    let moveCount = world.moveCount;
+    let refusal = "none";
+    const target = (): string => `${source}-v${version}`;
+
+    async function copy(): Promise<void> {
+      const { site } = world.machine;
+      const options = ["--partitions=3", "--partitioner=murmur2"];
+      const { code, output } = await site.blum("topic", "repartition", source, target(), ...options);
+      refusal = code === 0 ? "none" : output;
+      world.users.topics.add(target());
+      if (code === 0 || moveCount === world.moveCount || !output.includes("choose another target")) return;
+      world.aloud.set("repartition", "After a switch or a restore, the command refuses to continue, and starts over.");
+      version++;
+      moveCount = world.moveCount;
+      return copy();
+    }
+
     await world.users.createTopic(source, 2);
-    const command = ["topic", "repartition", source, target, "--partitions=3", "--partitioner=murmur2"];
-    const copy = () => world.machine.site.mustBlum(...command);
-    const catchUp = paced(copy);
     await copy();
-    world.users.topics.add(target);
+    const catchUp = paced(copy);
     return {
       accept: (rows, producer) =>
         producer.send(world.recordsOf(source, rows).map((record, at) => ({ ...record, key: rows[at]!.customer }))),
       async output() {
-        const [all, copied] = await Promise.all([idsInTopic(world, source), idsInTopic(world, target)]);
+        const [all, copied] = await Promise.all([idsInTopic(world, source), idsInTopic(world, target())]);
         if (copied.length < all.length) await catchUp();
         return copied;
       },
+      status: async () => refusal,
     };
   },
 };
