@@ -1,5 +1,5 @@
 // Judges what a site has stored: each topic, file and kind of metadata must be in the inventory of state.
-import { readdirSync } from "node:fs";
+import { readdirSync, statSync } from "node:fs";
 import { join, relative } from "node:path";
 import { notInInventory } from "@blumfeld/standby/inventory";
 import { poll } from "../waiting.ts";
@@ -35,7 +35,9 @@ export async function judgeStoredState({ faults, machine: { site }, users }: Wor
   const segments = filesBelow(join(site.folder, "data/__cluster_metadata-0")).filter((path) => path.endsWith(".log"));
   const { output } = await site.blum("kafka-dump-log", "--cluster-metadata-decoder", "--files", segments.join(","));
   const records = [...new Set(output.match(/(?<="type":")\w+_RECORD/g))].map(typeNameOf);
-  if (records.length === 0) throw new Error(`the metadata log cannot be read: ${output.slice(-500)}`);
+  // A repair of the log may have replaced all its records by a snapshot.
+  const hasBytes = segments.some((path) => (statSync(path, { throwIfNoEntry: false })?.size ?? 0) > 0);
+  if (records.length === 0 && hasBytes) throw new Error(`the metadata log cannot be read: ${output.slice(-500)}`);
 
   const presentFiles = (): string[] =>
     filesBelow(site.folder).map((path) => relative(site.folder, path).replace(/^data/, "DATA"));
