@@ -10,7 +10,7 @@ import {
   type StateSnapshot,
   type StateStore,
 } from "@blumfeld/state";
-import { isCheckpointNumber, isDefinition } from "../jobs/checkpoints.ts";
+import { isDefinition, isIdleWrite } from "../jobs/checkpoints.ts";
 
 /** More changes are not kept in memory. The copy then gets the whole state. */
 const deltaBytesMax = 128 * mebibyte;
@@ -138,7 +138,7 @@ export class TrackedStore implements StateStore {
     const stored = this.#store.offsets();
     const moved = [...offsets].filter(([name, value]) => stored.get(name) !== value);
     if (this.#news === "nothing") {
-      if (moved.length === 0 && this.#isIdle(changes)) return;
+      if (isIdleWrite(this.#store, changes, offsets)) return;
       this.#news = { changes: new ChangeList(), positions: new Map(), bytes: 0 };
     }
     const delta = this.#news;
@@ -149,15 +149,5 @@ export class TrackedStore implements StateStore {
       delta.bytes += change.key.length + (change.value?.length ?? 0);
     }
     if (delta.bytes > deltaBytesMax) this.loseTrack();
-  }
-
-  /** Whether nothing changes but the checkpoint's number. The checkpoint before is then just as good. */
-  #isIdle(changes: StateChanges): boolean {
-    for (const { key, value } of changes) {
-      const old = this.#store.get(key);
-      const isSame = old === null || value === null ? old === value : isCheckpointNumber(key) || old.equals(value);
-      if (!isSame) return false;
-    }
-    return true;
   }
 }

@@ -9,7 +9,7 @@
 // number while the checkpoint is held. After a failure, the number in the other system decides whether it counts.
 
 import { mebibyte } from "@blumfeld/core/base";
-import { ChangeList, type StateChange, type StateReader, type StateStore } from "@blumfeld/state";
+import { ChangeList, type StateChange, type StateChanges, type StateReader, type StateStore } from "@blumfeld/state";
 import { joinedChanges } from "../operators/index.ts";
 import type { StoredOwnership } from "./job-guard.ts";
 import type { StoredParts } from "./state-parts.ts";
@@ -83,7 +83,17 @@ export const isHeldBlock = (key: Buffer): boolean => isOfKind(key, kinds.held);
 
 const isOfKind = (key: Uint8Array, kind: number): boolean => key[0] === 0xff && key[1] === 0xff && key[2] === kind;
 
-export const isCheckpointNumber = (key: Uint8Array): boolean => isOfKind(key, kinds.number);
+/** Whether this write would change nothing but the checkpoint's number. The checkpoint before is then just as good. */
+export function isIdleWrite(store: StateStore, changes: StateChanges, positions: ReadonlyMap<string, number>): boolean {
+  const stored = store.offsets();
+  for (const [split, position] of positions) if (stored.get(split) !== position) return false;
+  for (const { key, value } of changes) {
+    const old = store.get(key);
+    const isSame = old === null || value === null ? old === value : isOfKind(key, kinds.number) || old.equals(value);
+    if (!isSame) return false;
+  }
+  return true;
+}
 
 /** Whether the entry with this key has options of the job's tables, and so perhaps passwords. */
 export const isDefinition = (key: Uint8Array): boolean => isOfKind(key, kinds.script) || isOfKind(key, kinds.parts);
@@ -271,9 +281,11 @@ export class Checkpoints {
     return this.#store.get(keyOf(kind === "sources" ? kinds.source : kinds.sink, number)) !== null;
   }
 
-  /** Stores a checkpoint as the last one. */
-  async save(checkpoint: Checkpoint): Promise<void> {
+  /** Stores a checkpoint as the last one. With `skipsIdle`, it omits one that differs from the last only in its number. */
+  async save(checkpoint: Checkpoint, { skipsIdle = false } = {}): Promise<void> {
     const { heldCount, rest } = await this.#stream(checkpoint);
+    const maySkip = skipsIdle && heldCount === 0 && this.#store.uncommittedBytes === 0;
+    if (maySkip && isIdleWrite(this.#store, rest, checkpoint.positions)) return;
     if (heldCount === 0) return this.#store.write(rest, checkpoint.positions);
     this.#store.write([...heldEntries(checkpoint, heldCount, rest), countsMark]);
     await this.settle(true);

@@ -379,7 +379,8 @@ export class JobRun {
       own.memory.check();
     }
     this.#progress = {
-      checkpoint: number,
+      // The checkpoints of an idle job are not stored, but they count.
+      checkpoint: Math.max(number, this.#progress.checkpoint + 1),
       checkpointedMs: clock.wallMs(),
       checkpointTookMs: clock.monotonicMs() - startedMs,
     };

@@ -108,7 +108,7 @@ export class JobSinks {
   async commit(checkpoint: Checkpoint): Promise<void> {
     const checkpoints = this.#checkpoints;
     if (this.#transaction === null || this.#transaction.isEmpty === true) {
-      await checkpoints.save(checkpoint);
+      await checkpoints.save(checkpoint, { skipsIdle: true });
       await checkpoints.flush();
     } else {
       if (this.#transaction.receipt) checkpoints.receipt = this.#transaction.receipt();

@@ -178,3 +178,17 @@ test("stores that share the room for changes write their files earlier, the more
   await Promise.all(others.map((store) => store.close()));
   expect(memtableBytes.bytesPerStore).toBe(2 * 1024 * 1024);
 });
+
+test("a flush writes only if something has changed since the last one", async () => {
+  const disk = new CountingDisk();
+  const store = openDiskStore(directory, { disk, isOnlyCopy: true });
+  for (const offset of [1, 2]) {
+    store.write([{ key: keyOf(offset), value: keyOf(offset) }], offsetAt(offset));
+    await store.flush();
+    const before = disk.written;
+    await store.flush();
+    expect(disk.written).toBe(before);
+  }
+  disk.crash();
+  expect(openDiskStore(directory, { disk, isOnlyCopy: true }).offsets()).toEqual(offsetAt(2));
+});

@@ -53,6 +53,8 @@ export class DiskStore extends PartReader implements StateStore {
   #flushedLogFrom: number;
   /** The highest number of a file at the last `flush`. A file with a higher one has a name that is not synced yet. */
   #flushedLastNumber = -1;
+  /** Stands for all that the last flush has made durable, so that an idle store syncs nothing. */
+  #flushedContent: string | null = null;
   #isClosed = false;
 
   constructor(settings: DiskStoreSettings) {
@@ -174,6 +176,11 @@ export class DiskStore extends PartReader implements StateStore {
     });
     const { lastNumber, list, manifest } = runs;
     const flushedCommit = this.#hasUnlogged ? manifest.commitNumber : this.#layers.commitNumber;
+    const content = JSON.stringify([manifest, lastNumber, flushedCommit, this.#layers.commitNumber]);
+    if (isOnlyCopy && content === this.#flushedContent && !runs.hasNew) {
+      for (const file of oldLogs) file.close();
+      return;
+    }
     if (isOnlyCopy) for (const run of list) run.retain();
     try {
       const files = [...runs.list, ...oldLogs.map((file) => ({ sync: () => file.syncAsync() }))];
@@ -191,6 +198,7 @@ export class DiskStore extends PartReader implements StateStore {
       for (const file of oldLogs) file.close();
     }
     if (!isOnlyCopy) return;
+    this.#flushedContent = content;
     this.#flushedLastNumber = lastNumber;
     runs.onFlushed(list);
     this.#guard(() => logs.remove(this.#flushedLogFrom, manifest.logFrom));
