@@ -71,11 +71,13 @@ test("a handler that has turned out to read offsets gets only the letters that a
   expect(await handle(letter)).toBe(40);
 });
 
-test("a handler that has read one letter's old offset gets no further letter by default", async () => {
-  const { handle } = worker(({ offset, value: _value }) => offset);
+test("by default, a letter returns if the handler has read its value and its old offset", async () => {
+  const handler = vi.fn(({ offset, value: _value }: Message) => offset);
+  const { handle } = worker(handler);
   const asked = failedMessage(place, { ...origin, redelivery: "true" });
-  await handle(asked);
   await expect(handle(asked)).rejects.toThrow(RedeliveryRefused);
+  await expect(handle(asked)).rejects.toThrow(RedeliveryRefused);
+  expect(handler).toHaveBeenCalledOnce();
 });
 
 test("a letter that a new worker has skipped for its offset returns, and the next one does not reach the handler", async () => {

@@ -75,9 +75,11 @@ export function withOriginalPlaces<Context>(
     running.add(origin);
     try {
       const result = await handler(placed, context);
-      // A worker that has just started does not know its handler. One that has read only the place has skipped the letter.
-      const isSkipped = read.has("offset") && [...read].every((name) => placeFields.includes(name));
-      if (isWanted === undefined && isSkipped) throw new RedeliveryRefused(positionsText);
+      // A worker that has just started does not know its handler, which may have skipped the letter for its offset. A
+      // repeat is better than a loss. If a user has chosen the group, only a handler that read nothing else is doubted.
+      const hasReadOnlyPlace = [...read].every((name) => placeFields.includes(name));
+      const mayBeSkipped = read.has("offset") && (isByDefault || hasReadOnlyPlace);
+      if (isWanted === undefined && mayBeSkipped) throw new RedeliveryRefused(positionsText);
       return result;
     } finally {
       running.delete(origin);
