@@ -167,7 +167,7 @@ export class Reading {
     const warning =
       `a stream reads this consumer, or workers share one of its iterators, so it cannot tell when a message is done. Messages are committed at least ` +
       `${streamHoldMs / 1000} s late, and the last ones come again unless you call commit() when the stream has finished. ` +
-      `Use run() to commit exactly what is done`;
+      `A crash can lose a message that takes longer than that while the stream reads on. Use run() to commit exactly what is done`;
     if (!this.#hasWarnedOfStream) programLogger.warn({}, warning);
     this.#hasWarnedOfStream = true;
     return new StreamLoop(clock);

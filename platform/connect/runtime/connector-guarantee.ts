@@ -2,9 +2,12 @@
 import { atLeastOnce, exactlyOnce, type Guarantee } from "@blumfeld/core/freshness";
 import { parseSettings } from "@blumfeld/core/settings";
 import type { Config, SinkConnector, SourceConnector } from "../api/connector.ts";
+import { asksExactlyOnce } from "../settings/connector-settings.ts";
 import { hasTransactions, namesGuarantee, runningConfigOf, type StoredConfig } from "../settings/source-default.ts";
 
 const change = "To change that, add blumfeld.exactly.once=true to its configuration.";
+const vainWish =
+  "It is at least once, because blumfeld.exactly.once=true gives transactions only to a source. A sink has to upsert by a key, and to read committed records.";
 
 export function connectorGuarantee(
   connector: SourceConnector | SinkConnector,
@@ -16,7 +19,8 @@ export function connectorGuarantee(
     const isolation = config["consumer.override.isolation.level"] ?? worker["consumer.isolation.level"];
     // The aborted records of an earlier step are stored beside their repeats.
     const readsAborted = isolation?.trim().toLowerCase() === "read_uncommitted";
-    return connector.ignoresRepeats?.(config) === true && !readsAborted ? exactlyOnce : atLeastOnce();
+    if (connector.ignoresRepeats?.(config) === true && !readsAborted) return exactlyOnce;
+    return atLeastOnce(asksExactlyOnce(config) ? vainWish : undefined);
   }
   const outcome = parseSettings(connector.settings, new Map(Object.entries(config)));
   // A placeholder in a setting that is no string cannot be parsed before it is replaced.

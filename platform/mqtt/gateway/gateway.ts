@@ -117,7 +117,7 @@ export class Gateway {
     const onRewound = (place: number, offset: number): void => this.progress.rewind(place, offset);
     this.distributor = new Distributor({ places, rules, index, sending, history, logger, later, start, onRewound });
     const isUsedElsewhere = (text: string): boolean => this.table.hasSubscription(text, ports.members.self);
-    this.shares = new Shares({ clock, groups, places, rules, sending, isUsedElsewhere });
+    this.shares = new Shares({ clock, groups, logger, places, rules, sending, isUsedElsewhere });
     this.publishing = new Publishing(this);
     this.subscribing = new Subscribing(this);
     this.progress.writeRow();

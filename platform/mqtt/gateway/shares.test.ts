@@ -125,3 +125,12 @@ test("a client and a gateway have a limited number of shared subscriptions", () 
   expect(codesOf("new", 1)).toEqual([reason.quotaExceeded]);
   expect(codesOf("0", 1)).toEqual([1]);
 });
+
+test("the first member with QoS 2 causes a warning that messages can come twice", () => {
+  const workshop = new Workshop();
+  workshop.member(1);
+  expect(workshop.cluster.warnings).toEqual([]);
+  workshop.member(2);
+  workshop.member(2);
+  expect(workshop.cluster.warnings).toEqual([expect.stringContaining("can get messages twice")]);
+});

@@ -2,7 +2,7 @@
 // among the gateways that have connected members, and each gateway gives a message to its member with the fewest unacknowledged messages, or in turn.
 //
 // Kafka can commit a group's offset only up to the first unacknowledged message. So if a member is late with an acknowledgement, the group goes on without it.
-import { type Clock, shareOf } from "@blumfeld/core/base";
+import { type Clock, type Logger, shareOf } from "@blumfeld/core/base";
 import { limits } from "../base/limits.ts";
 import type { Places } from "../base/places.ts";
 import { type Session, type Subscription, userNameOf } from "../session/session.ts";
@@ -15,6 +15,7 @@ import type { Sending } from "./sending.ts";
 export interface SharesParts {
   readonly clock: Clock;
   readonly groups: Groups;
+  readonly logger: Logger;
   readonly places: Places;
   readonly rules: TopicRules;
   readonly sending: Sending;
@@ -218,6 +219,11 @@ export class Shares {
       group = new Group(subscription, this.#parts);
       this.#groups.set(subscription.text, group);
     }
+    if (subscription.qos === 2 && !group.members.some(({ qos }) => qos === 2))
+      this.#parts.logger.warn(
+        { clientId: subscription.session.clientId, subscription: subscription.text },
+        "a shared subscription asks for QoS 2, but its members can get messages twice after a gateway has failed. Make their work repeatable, or use a subscription that is not shared",
+      );
     group.members.push(subscription);
   }
 

@@ -30,6 +30,7 @@ export class SimulatedCluster {
   readonly clock = new VirtualClock();
   readonly random;
   readonly audited: Parameters<GatewayPorts["audit"]["access"]>[] = [];
+  readonly warnings: string[] = [];
   readonly kafka: SimulatedKafka;
   readonly running = new Map<string, { readonly run: string; readonly gateway: Gateway; readonly process: Process }>();
   /** How long it takes to fence a gateway that is gone, and to read what it has written. */
@@ -69,7 +70,7 @@ export class SimulatedCluster {
         clock: this.clock,
         timers: this.clock.timersOf(process),
         random: this.random,
-        logger: silentLogger,
+        logger: { ...silentLogger, warn: (_fields, text) => void this.warnings.push(text) },
         log: port,
         ledger: port,
         history: port,
