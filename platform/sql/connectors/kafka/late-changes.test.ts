@@ -159,3 +159,16 @@ test.each([
   await order.store(notices);
   expect(notices.list()).toHaveLength(noticeCount);
 });
+
+// Of four partitions, CRC-32 gives the key "d" the first one, and Java's murmur2 the second.
+test.each([
+  ["librdkafka alone", { a: 3, b: 1, c: 3, d: 0 }, 0],
+  ["librdkafka and the default partitioner", { a: 3, b: 1, c: 3, d: 1 }, 1],
+])("four keys of %s", async (_, partitions, noticeCount) => {
+  const notices = new MemoryNoticeBoard();
+  const order = new UpsertOrder(topic, () => 4);
+  for (const [name, partition] of Object.entries(partitions))
+    order.admits({ key: Buffer.from(name), timestamp: 10 }, partition);
+  await order.store(notices);
+  expect(notices.list()).toHaveLength(noticeCount);
+});

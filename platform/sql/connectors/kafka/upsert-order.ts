@@ -56,7 +56,7 @@ export class UpsertOrder {
    * another partitioner turns out to explain it. Returns null if there is nothing to store.
    */
   store(board: Pick<NoticeBoard, "raise"> & Partial<NoticeBoard>): Promise<void> | null {
-    const isExplained = this.#hasOtherPartitioner && !this.#defaultPlacement.isProven && !this.#hasMovedKeys;
+    const isExplained = this.#hasOtherPartitioner && !this.#defaultPlacement.isLikely && !this.#hasMovedKeys;
     const isDue = this.#isDoubtful && !isExplained;
     if (isDue === this.#isNoticed) return null;
     this.#isNoticed = isDue;
