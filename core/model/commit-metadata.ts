@@ -123,5 +123,10 @@ export function splitCountNote(metadata: Text): { count: number | null; rest: st
  * repeated if the commit did not.
  */
 export function mustSurvivePowerCut(groupId: string, metadata: Text): boolean {
-  return /\.replay($|\.of\.)/.test(groupId) || /^(topicId|replay)$/.test(parseCommitMetadata(metadata).kind);
+  return replayedTopicOf(groupId) !== null || /^(topicId|replay)$/.test(parseCommitMetadata(metadata).kind);
+}
+
+/** The dead-letter topic whose replay keeps its position in this group, judged by the name. Null for other groups. */
+export function replayedTopicOf(groupId: string): string | null {
+  return /^(.+?)\.replay(\.[0-9a-f]{12})?(\.of\..+)?$/.exec(groupId)?.[1] ?? null;
 }

@@ -1,4 +1,5 @@
 // Says why a group is behind, how serious that is, and what to do.
+import { replayedTopicOf } from "@blumfeld/core/model";
 import { hintWord } from "@blumfeld/host/system";
 import { durationText } from "../base/duration-text.ts";
 import type { Cause } from "./cause.ts";
@@ -42,8 +43,8 @@ function serviceAdviceOf(group: string): string | null {
 
 /** A replay's group has no consumers, and its lag includes the letters that other replays have sent. */
 function replayAdviceOf(group: string): string | null {
-  const topic = /^(.+?)\.replay(\.[0-9a-f]{12})?(\.of\..+)?$/.exec(group)?.[1];
-  if (topic === undefined) return null;
+  const topic = replayedTopicOf(group);
+  if (topic === null) return null;
   return `if it stores the position of \`blum topic replay\`, keep it, or the next replay sends its letters again; \`blum topic dead-letters ${hintWord(topic)}\` lists those that really wait`;
 }
 

@@ -1,5 +1,5 @@
 // Consumer groups, workers, share groups and Streams applications as users of topics.
-import { redeliveryTopic } from "@blumfeld/core/model";
+import { redeliveryTopic, replayedTopicOf } from "@blumfeld/core/model";
 import { groupTypeOf } from "../watch/group-list.ts";
 import type { GroupState } from "../watch/group-watch.ts";
 import type { KnownProducer } from "./producers.ts";
@@ -41,7 +41,7 @@ export function groupUsers(
   }
   const ofProtocol = states.flatMap(({ listed }) => (groupTypeOf(listed.type) === "streams" ? listed.groupId : []));
   // A replay of dead letters keeps the copies of its positions in a topic with such a name too.
-  const keeping = [...kept.keys()].filter((group) => !group.endsWith(".replay"));
+  const keeping = [...kept.keys()].filter((group) => replayedTopicOf(group) === null);
   const applications = new Set([...keeping, ...ofProtocol]);
   const written = new Map<string, string[]>();
   for (const { topics: own, transactionalId } of producers) {
