@@ -19,9 +19,12 @@ const unaffected = Number.POSITIVE_INFINITY;
 
 const isTestCode = (file: string): boolean => !productFile.test(file) || file.includes("/test-support/");
 
-/** Some pages of the manual are tests. But a README, or a test beside the code, is no part of what its folder does. */
+/**
+ * Some pages of the manual are tests, and some checks run the tests of a suite. But a README, or a test beside the code,
+ * is no part of what its folder does.
+ */
 function isIn(file: string, places: readonly string[] = []): boolean {
-  const isUsed = !testFile.test(file) && (isBelow(file, "docs") || !file.endsWith(".md"));
+  const isUsed = testFile.test(file) ? isBelow(file, "testing/suites") : isBelow(file, "docs") || !file.endsWith(".md");
   return places.some((place) => file === place || (isUsed && isBelow(file, place)));
 }
 

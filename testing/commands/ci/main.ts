@@ -70,11 +70,16 @@ const commit = await git("rev-parse", "HEAD");
 const seedText = form === "nightly" ? new Date().toISOString().slice(0, 10) : commit;
 const seed = seedOf(seedText);
 const files = filesBelow(".");
-const checks = allChecks(files, existsSync(judges));
 const history = new CheckHistory();
+// A second clone in another folder must not pass without the cases that this machine has.
+const hasJudges = existsSync(judges) || (form === "all" && history.lastRunOf("reference-cases").endedMs > 0);
+const checks = allChecks(files, hasJudges);
 const logsDir = join(cloneCacheDir, "logs");
 let importers: Map<string, string[]> | undefined;
-let isUnchanged = (await cleanCommit()) === commit;
+// With these variables, the checks test another broker or other faults than they usually do.
+const variation = ["BLUMFELD_SUBJECT", "COMPAT_FAULTS"].find((name) => process.env[name]);
+if (form === "all" && variation !== undefined) refuseCommandLine(usage, `Unset ${variation} for .ci/run all.`);
+let isUnchanged = variation === undefined && (await cleanCommit()) === commit;
 
 const host: RunHost = {
   coreCount: availableParallelism(),
@@ -164,7 +169,7 @@ function report(plan: Plan, run: CiRun, hasEnded: boolean): boolean {
   if (voided.length > 0) notes.push("The working tree changed during the run. Use a second clone for .ci/run all.");
   if (omitted.length > 0)
     notes.push(`To run what has not passed yet: .ci/run all${values.release ? " --release" : ""}`);
-  if (!existsSync(judges)) notes.push(`The reference cases are on no list, because ${judges} does not exist.`);
+  if (!hasJudges) notes.push(`The reference cases are on no list, because ${judges} does not exist.`);
   if (run.rows.length > 0)
     notes.push(`The run took ${Math.round(host.elapsedSeconds())} s. Its logs are in ${relative(".", logsDir)}.`);
   const rows = [...(plan.earlier ?? []), ...run.rows];

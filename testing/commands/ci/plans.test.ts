@@ -61,6 +61,11 @@ test("a changed helper affects the checks that load it, and a changed dependency
   expect(checks.filter((check) => changeOf([]).affects(check))).toEqual([]);
 });
 
+test("a changed test of a suite affects the check that runs the suite", () => {
+  const change = changeOf(["testing/suites/client/consumer-broker.system.test.ts"]);
+  expect(checks.filter((check) => change.affects(check)).map(({ name }) => name)).toContain("client");
+});
+
 test("every run has every seeded check on the commit's seeds, and a kill test keeps its seed", () => {
   const always = checks.filter(({ isInEveryRun }) => isInEveryRun).map(({ command }) => command);
   for (const { ciSeeds, words } of seededChecks)
