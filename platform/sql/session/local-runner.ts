@@ -222,7 +222,7 @@ export class LocalRunner implements StatementRunner {
     if (!("start" in planned)) {
       if (mode !== "plan" || statement.kind === "createCatalog") await this.#remote.store(statement);
       if (!this.#materialized || statement.kind !== "createMaterializedTable") return planned;
-      return { ...planned, warnings: [...(planned.warnings ?? []), this.#materialized.viewWarning] };
+      return { ...planned, warnings: [...(planned.warnings ?? []), ...this.#materialized.viewWarningsOf(statement)] };
     }
     try {
       if (mode !== "off") return await this.#applier.apply(planned.job, planned.describe(), mode === "plan");

@@ -18,6 +18,8 @@ const newCluster = () => ({
   firstOffset: 0,
   /** Records that the source knows of, and does not get. */
   lag: 0,
+  /** Whether a table of the connector `kafka` ends, as it does in batch mode. */
+  hasEnd: false,
   rows: null as Map<string, string> | null,
   checkpoint: null as number | null,
 });
@@ -121,7 +123,7 @@ async function gatewayOn(cluster = newCluster(), disk = new MemoryDisk(), seed =
   const ports = { clock: time, timers, random: seededRandom(seed), disk };
   const engine = new SqlEngine(
     { ...ports, directory: "jobs", storesMaterializedTables: true, cluster: { "bootstrap.servers": "127.0.0.1:1" } },
-    [numbers("stream", false), numbers("list", true), numbers("kafka", false), upserts],
+    [numbers("stream", false), numbers("list", true), numbers("kafka", cluster.hasEnd), upserts],
   );
   const pass = (ms: number) => time.until(sleep(timers, ms));
   /** Runs the statements in a new session, and returns the rows of the last. */
@@ -337,6 +339,24 @@ test.each(["PARTITIONED BY (k)", "REFRESH_MODE = FULL", "WITH ('sink.rolling-pol
     expect(await run(create(clauses), "SHOW MATERIALIZED TABLES")).toEqual(["m"]);
   },
 );
+
+test("a table that is refreshed in full from a topic warns that it loses what expires", async () => {
+  const { run, warnings } = await gatewayOn({ ...newCluster(), hasEnd: true });
+  await run(
+    "CREATE TABLE orders (n INT) WITH ('connector' = 'kafka')",
+    "CREATE MATERIALIZED TABLE m FRESHNESS = INTERVAL '1' DAY REFRESH_MODE = FULL AS SELECT n FROM orders",
+  );
+  expect(warnings).toContainEqual(expect.stringContaining("Each refresh reads orders again"));
+});
+
+test("an ordinary table is not called a view if a materialized one wants its name", async () => {
+  const { run, warnings } = await gatewayOn();
+  await run(
+    "CREATE TABLE m (k INT) WITH ('connector' = 'blackhole')",
+    "CREATE MATERIALIZED TABLE IF NOT EXISTS m AS SELECT 1 AS k",
+  );
+  expect(warnings).toEqual([]);
+});
 
 test("the keys to delete are all found, however little memory there is", async () => {
   async function* records() {

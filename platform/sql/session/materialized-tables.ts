@@ -79,9 +79,14 @@ export class MaterializedTables {
     });
   }
 
-  /** The warning for a CREATE MATERIALIZED TABLE that the session has run itself. */
-  get viewWarning(): string {
-    return `This materialized table is a view: it stores nothing, lacks input that has expired, and ends with the session unless its catalog is stored. To store it, drop it and create it again. ${this.#viewReason}`.trim();
+  /** The warnings for a CREATE MATERIALIZED TABLE that the session has run itself. */
+  viewWarningsOf({ name }: Extract<Statement, { kind: "createMaterializedTable" }>): string[] {
+    const { catalogs } = this.#live.session.state;
+    const path = catalogs.complete(name);
+    // With IF NOT EXISTS, the name may belong to an ordinary table.
+    if (catalogs.database(path).tables.get(path[2])?.kind === "table") return [];
+    const warning = `This materialized table is a view: it stores nothing, lacks input that has expired, and ends with the session unless its catalog is stored. To store it, drop it and create it again. ${this.#viewReason}`;
+    return [warning.trim()];
   }
 
   /** What the reader of this table should know, if it is a materialized one. */
