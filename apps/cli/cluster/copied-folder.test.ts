@@ -2,8 +2,10 @@
 import { cpSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { CliIo } from "@blumfeld/terminal/io";
 import { expect, onTestFinished, test } from "vitest";
-import { originalOf } from "./copied-folder.ts";
+import type { Surroundings } from "../services/surroundings.ts";
+import { originalOf, rehearseIfCopied } from "./copied-folder.ts";
 
 function started() {
   const root = mkdtempSync(join(tmpdir(), "blumfeld-copied-"));
@@ -28,4 +30,22 @@ test("a folder that was moved is no copy, also with a link at its former path", 
   expect(originalOf(second, "id")).toBeNull();
   symlinkSync(second, first, "junction");
   expect(originalOf(second, "id")).toBeNull();
+});
+
+test("a copy that lacks the login to become a rehearsal starts no service, and stays a copy", async () => {
+  const { first, second } = started();
+  cpSync(first, second, { recursive: true });
+  const errors: string[] = [];
+  const io = { env: {}, error: (text: string) => errors.push(text) } as unknown as CliIo;
+  const copy = {
+    clusterId: "id",
+    dataDirectory: second,
+    bootstrap: "127.0.0.1:1",
+    secureDirectory: join(second, "none"),
+  };
+  const start = (hasServices: boolean) => rehearseIfCopied(io, copy as Surroundings, { brokerCount: 1, hasServices });
+  await expect(start(true)).rejects.toThrow(/could not be made a rehearsal.*none/);
+  await start(false);
+  expect(errors).toEqual([expect.stringContaining("blum standby role rehearsal")]);
+  expect(originalOf(second, "id")).toBe(first);
 });

@@ -6,7 +6,7 @@ import { Admin, Consumer, Producer } from "@blumfeld/client";
 import { startService } from "@blumfeld/service";
 import { type Subject, startMsMax, startSubject } from "@blumfeld/testing/suites/client/subject.ts";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
-import { defineSink, defineSource, type NoticeBoard } from "../api/index.ts";
+import { defineSink, defineSource, type NoticeBoard, RetriableError } from "../api/index.ts";
 import { ConnectClient } from "../client/index.ts";
 import { connectServiceOf } from "./index.ts";
 
@@ -31,6 +31,7 @@ const reports = new Map<string, string>();
 const sinks = new Map<string, { next: number | null; noticeCounts: number[] }>();
 /** What a sink with `asks=true` was told by `hasUnread`, whenever `put` had no records before the first ones. */
 const unread: boolean[] = [];
+const failingFlushes = new Set<string>();
 const common = { version: "1", settings: {}, start: () => ({ taskConfigs: () => [{}] }) };
 
 const quietSource = defineSource({
@@ -65,7 +66,10 @@ const countingSink = defineSink({
           state.noticeCounts.push(notices!.list().length);
         }
       },
-      preCommit: async (offsets) => (config.own === "true" ? new Map() : offsets),
+      async preCommit(offsets) {
+        if (failingFlushes.has(connector)) throw new RetriableError("the store is away");
+        return config.own === "true" ? new Map() : offsets;
+      },
     };
   },
 });
@@ -284,3 +288,20 @@ test.each([
     await expect.poll(subjects, soon).toEqual(wanted);
   },
 );
+
+test("a sink whose flush fails shows that although it accepts records, until a flush succeeds", async () => {
+  const name = "unflushed";
+  await admin.createTopic({ name, partitions: 1 });
+  await producer.send({ topic: name, value: "a" });
+  failingFlushes.add(name);
+  await using worker = await startWorker(name, { "offset.flush.interval.ms": "2000" });
+  const statusText = async () => JSON.stringify(await worker.client.status(name));
+  await worker.save(name, { "connector.class": "Counting", topics: name });
+  await expect.poll(() => sinks.get(name)?.noticeCounts.length, soon).toBeGreaterThanOrEqual(2);
+  await expect.poll(statusText, soon).toContain("the store is away");
+  const putCount = sinks.get(name)!.noticeCounts.length;
+  await expect.poll(() => sinks.get(name)!.noticeCounts.length, soon).toBeGreaterThan(putCount);
+  expect(await statusText()).toContain("the store is away");
+  failingFlushes.delete(name);
+  await expect.poll(statusText, soon).not.toContain("the store is away");
+});

@@ -1,7 +1,7 @@
 import { silentLogger } from "@blumfeld/host/logging";
 import { expect, test } from "vitest";
 import type { Session } from "../base/database.ts";
-import { SentMark } from "./sent-mark.ts";
+import { mayKeepSent, SentMark } from "./sent-mark.ts";
 import type { SlotFacts } from "./slot.ts";
 
 function markWith(stored: string, isRefused = false) {
@@ -44,4 +44,13 @@ test("what cannot be marked is confirmed at once", async () => {
   mark.onStored(20n, 15n, 0);
   await turn();
   expect(mark.takeConfirmable(0, 5000)).toBe(20n);
+});
+
+test.each([
+  [64 * 2 ** 20, Number.POSITIVE_INFINITY, true],
+  [64 * 2 ** 20 + 1, Number.POSITIVE_INFINITY, false],
+  [250, 1000, true],
+  [251, 1000, false],
+])("with %i bytes of log and the bound %d, sent events are kept: %s", (lagBytes, slotBytesMax, wanted) => {
+  expect(mayKeepSent(lagBytes, slotBytesMax)).toBe(wanted);
 });

@@ -9,8 +9,12 @@ import type { SlotFacts } from "./slot.ts";
 /** A standby or a backup that is further behind than this lacks events that cannot be sent again. */
 export const sentKeptMs = 5 * 60_000;
 /** A busy database must not fill its disk for this, or lose the slot to `max_slot_wal_keep_size`. */
-export const sentKeptBytesMax = 64 * mebibyte;
+const sentKeptBytesMax = 64 * mebibyte;
 const stepMs = 1000;
+
+/** `slotBytesMax` is the log at which the connector gives up its slot, so the kept events stay well below it. */
+export const mayKeepSent = (lagBytes: number, slotBytesMax: number): boolean =>
+  lagBytes <= Math.min(sentKeptBytesMax, slotBytesMax / 4);
 
 export class SentMark {
   readonly #session: Pick<Session, "query">;

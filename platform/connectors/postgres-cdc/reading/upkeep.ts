@@ -11,7 +11,7 @@ import { CheckPace } from "./check-pace.ts";
 import { checkKeptLog, keptBytesBoundOf, keptLogReport } from "./kept-log.ts";
 import type { Outbox } from "./outbox.ts";
 import type { Running } from "./running.ts";
-import { type SentMark, sentKeptBytesMax, sentKeptMs } from "./sent-mark.ts";
+import { mayKeepSent, type SentMark, sentKeptMs } from "./sent-mark.ts";
 import { noticeSetup } from "./setup-notices.ts";
 import { type SlotFacts, slotFacts } from "./slot.ts";
 import type { TableWatch } from "./table-watch.ts";
@@ -117,8 +117,8 @@ export class Upkeep {
   }
 
   get #sentKeptMs(): number {
-    const bytesMax = Math.min(sentKeptBytesMax, keptBytesBoundOf(this.#running.config) / 4);
-    return (this.#slotFacts?.lagBytes ?? 0) > bytesMax ? 0 : housekeepingMs(systemTimers, sentKeptMs);
+    const hasRoom = mayKeepSent(this.#slotFacts?.lagBytes ?? 0, keptBytesBoundOf(this.#running.config));
+    return hasRoom ? housekeepingMs(systemTimers, sentKeptMs) : 0;
   }
 
   async #checkTables(): Promise<void> {
