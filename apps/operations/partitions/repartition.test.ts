@@ -71,6 +71,28 @@ test("a topic of librdkafka that has grown keeps its order, times, headers and s
   expect(settings).toMatchObject({ ...configs, "retention.bytes": "2000000" });
 });
 
+test.each([
+  [{ operation: "delete" }, { value: "3600000", source: "default" }],
+  [
+    { operation: "set", value: "5000" },
+    { value: "5000", source: "dynamic-topic" },
+  ],
+] as const)(
+  "a record from a fast clock keeps its time, and then the target has the bound after %j",
+  async (change, bound) => {
+    const name = "message.timestamp.after.max.ms";
+    const { admin, client, read } = await startOrders(2, { [name]: "9223372036854775807" });
+    const timestamp = Date.UTC(2100, 0);
+    await using producer = new Producer(client);
+    await producer.send({ topic: "orders", value: "early", timestamp });
+    await admin.alterConfigs([{ type: "topic", name: "orders", changes: [{ name, ...change }] }]);
+    await copy(client, { finish });
+    expect((await read("copy")).map((message) => message.timestamp)).toEqual([timestamp]);
+    const [described] = await admin.describeConfigs([{ type: "topic", name: "copy" }], { keys: [name] });
+    expect(described!.entries).toMatchObject([bound]);
+  },
+);
+
 test("what would make the copy wrong is refused", async () => {
   const { admin, client, write } = await startOrders(4);
   await write();

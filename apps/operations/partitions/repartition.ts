@@ -11,7 +11,7 @@ import { type QuerySwitch, querySwitchOf } from "./ksql-groups.ts";
 import type { PartitionerName } from "./partitioners.ts";
 import { recordIn } from "./ranges.ts";
 import { readersOf } from "./readers.ts";
-import { sampleSource, targetSettings } from "./target-topic.ts";
+import { aheadBoundChanges, sampleSource, targetSettings } from "./target-topic.ts";
 import { type Offsets, type SizedTopic, topicOffsets } from "./topic-offsets.ts";
 
 /** The target's max.message.bytes decides how large a record may be, so the producer allows what a broker does. */
@@ -223,7 +223,10 @@ async function seal(copier: Copier, options: RepartitionOptions): Promise<void> 
   await checkUnchanged(copier, options);
   copier.refuseForeign(await copier.foreignRecord());
   const { after } = await targetSettings(admin, source, target.count);
-  const changes = Object.entries(after).map(([name, value]) => ({ name, value, operation: "set" as const }));
+  const changes = [
+    ...Object.entries(after).map(([name, value]) => ({ name, value, operation: "set" as const })),
+    ...(await aheadBoundChanges(admin, source.name, target.name)),
+  ];
   if (changes.length > 0) throwRefused(await admin.alterConfigs([{ type: "topic", name: target.name, changes }]));
   await copier.store({ finished: { source: ends, target: copier.progress.target } });
 }

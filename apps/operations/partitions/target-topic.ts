@@ -1,5 +1,5 @@
 // Prepares a repartitioning: samples the source, and derives the settings of the target from it.
-import type { Admin, ClientOptions } from "@blumfeld/client";
+import type { Admin, ClientOptions, ConfigChange } from "@blumfeld/client";
 import type { CodecName } from "@blumfeld/core/compression";
 import { OperationFailure } from "../base/failure.ts";
 import { throwRefused } from "../base/refused-items.ts";
@@ -22,6 +22,9 @@ const copySettings: Readonly<Record<string, string>> = {
   "message.timestamp.difference.max.ms": int64Max,
   "retention.bytes": "-1",
 };
+
+/** The source may have records from a fast clock. A target with its own bound is fit all the same, as that is the default. */
+const aheadSetting = "message.timestamp.after.max.ms";
 
 export async function sampleSource(
   admin: Admin,
@@ -83,7 +86,20 @@ export async function targetSettings(admin: Admin, source: SizedTopic, count: nu
     during[name] = copySettings[name]!;
     after[name] = name === "retention.bytes" ? scaledBytes(value, Math.ceil(source.count / count)) : value;
   }
-  return { during, after };
+  return { during: { ...during, [aheadSetting]: int64Max }, after };
+}
+
+/** Gives the finished target the source's bound for future timestamps, which it has lacked during the copy. */
+export async function aheadBoundChanges(admin: Admin, source: string, target: string): Promise<ConfigChange[]> {
+  const topics = [source, target].map((name) => ({ type: "topic" as const, name }));
+  const described = await admin.describeConfigs(topics, { keys: [aheadSetting] });
+  throwRefused(described);
+  const [wanted, present] = described.map(({ entries }) => entries[0]);
+  if (present?.value !== int64Max) return [];
+  const isOwn = wanted?.source === "dynamic-topic";
+  return [
+    isOwn ? { name: aheadSetting, operation: "set", value: wanted.value! } : { name: aheadSetting, operation: "delete" },
+  ];
 }
 
 /** The limit is for one partition, which now holds the records of several. */
