@@ -1,5 +1,5 @@
-// A queue as a share group (Kafka 4.2 or newer). Three workers take jobs from one partition. Each job goes to one of them, and a failed job is given to a free
-// worker again.
+// A queue as a share group (Kafka 4.2 or newer). Three workers take jobs from one partition. Each job goes to one of them, and a failed job is tried
+// again.
 import { Admin, Producer, ShareConsumer } from "@blumfeld/client";
 
 const bootstrapServers = process.env.BOOTSTRAP_SERVERS ?? "localhost:9092";
@@ -11,8 +11,6 @@ const count = 60;
 
 const admin = new Admin({ bootstrapServers });
 await admin.createTopic({ name: mails, partitions: 1 });
-const changes = [{ name: "share.auto.offset.reset", operation: "set", value: "earliest" }] as const;
-await admin.alterConfigs([{ type: "group", name: mailers, changes }]);
 
 const producer = new Producer({ bootstrapServers });
 await producer.send(Array.from({ length: count }, (_, at) => ({ topic: mails, value: `mail ${at}` })));
@@ -32,7 +30,9 @@ async function send(mail: string): Promise<void> {
   if (sent.length === count) stop.abort();
 }
 
-const workers = [1, 2, 3].map(() => new ShareConsumer({ bootstrapServers, groupId: mailers, pollRecordsMax: 10 }));
+const workers = [1, 2, 3].map(
+  () => new ShareConsumer({ bootstrapServers, groupId: mailers, autoOffsetReset: "earliest" }),
+);
 await Promise.all(
   workers.map(async (worker) => {
     worker.subscribe([mails]);

@@ -54,7 +54,7 @@ export class ShareCoordinator {
 
   constructor(parts: BrokerParts) {
     this.parts = parts;
-    this.losses = new ShareLosses(parts.clock);
+    this.losses = new ShareLosses(parts);
     const config = new ShareConfig(parts);
     this.config = config;
     const { settings } = parts.cluster;

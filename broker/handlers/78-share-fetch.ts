@@ -2,6 +2,7 @@
 // size; the acquisition lock timeout in the response. v2: acquire modes, and renewal of acquisition locks. The request's acknowledgements are persisted before
 // new records are fetched.
 import type { Uuid } from "@blumfeld/core/base";
+import { suspicions } from "@blumfeld/core/coordinator";
 import { type ApiKey, ErrorCode, type ShareFetchRequest, type ShareFetchResponseInit } from "@blumfeld/core/protocol";
 import { answerLater, type Handler, type RequestContext } from "../base/request-context.ts";
 import type { BrokerParts } from "../parts.ts";
@@ -93,6 +94,7 @@ async function run(
   const { groupId, memberId } = session;
   const isFinal = request.shareSessionEpoch === shareSessionEpochs.final;
   const acknowledging = acknowledge(parts, context, request, session);
+  session.worker = request.isWorker ? { setsAside: request.setsAside } : null;
   if (!isFinal) changeSession(session, request);
   const acknowledged = await acknowledging;
   if (isFinal) shareBroker.sessions.end(session);
@@ -197,10 +199,13 @@ function respond(
   }
   for (const { errorCode, errorMessage, item } of acknowledged)
     put(item, { acknowledgeErrorCode: errorCode, acknowledgeErrorMessage: errorMessage });
+  const { deliveryCountMax, hasDeadLetters, recordLockMs } = parts.shareBroker.shares.config.limits(groupId);
+  const suspicion = items.find((item) => item.suspicion !== suspicions.none)?.suspicion;
   return {
+    ...(request.isWorker && { deliveryCountMax, hasDeadLetters, suspicion }),
     throttleTimeMs: parts.quotas.onFetch(context as RequestContext, bytes),
     errorCode: ErrorCode.NONE,
-    acquisitionLockTimeoutMs: parts.shareBroker.shares.config.limits(groupId).recordLockMs,
+    acquisitionLockTimeoutMs: recordLockMs,
     responses: [...topics].map(([topicId, partitions]) => ({ topicId, partitions: [...partitions.values()] })),
     nodeEndpoints: hints.endpoints,
   };

@@ -33,7 +33,7 @@ export function createShareAcknowledgeHandler(parts: Parts): Handler<typeof ApiK
     if (epoch === shareSessionEpochs.initial) return refused(ErrorCode.INVALID_SHARE_SESSION_EPOCH);
     const { sessions } = shareBroker;
     const session =
-      epoch === shareSessionEpochs.final
+      epoch === shareSessionEpochs.final || request.isBesideFetch
         ? (sessions.find(groupId, memberId) ?? ErrorCode.SHARE_SESSION_NOT_FOUND)
         : sessions.continue(groupId, memberId, epoch);
     if (typeof session === "number") return refused(session);
@@ -51,7 +51,8 @@ async function acknowledge(
   groupId: string,
   memberId: string,
 ): Promise<Response> {
-  const rules = shareBroker.rules(groupId, context.apiVersion, request.isRenewAck);
+  const { isGivingBack, isRenewAck } = request;
+  const rules = { ...shareBroker.rules(groupId, context.apiVersion, isRenewAck), isGivingBack };
   const hints = new LeaderHints(metadata.image, context);
   const topicOf = async ({ topicId, partitions }: (typeof request.topics)[number]): Promise<Topic> => {
     const asked = partitions

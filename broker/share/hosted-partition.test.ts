@@ -121,7 +121,7 @@ test.each([false, true])(
     await hosted.persist(hosted.state!.expireLocks(limits, 1000)!);
 
     expect(write.mock.lastCall![1].stateBatches).toMatchObject([{ deliveryCount: 1 }]);
-    expect(losses.add.mock.calls).toEqual(has ? [] : [["g", "t-0", 3]]);
+    expect(losses.add.mock.calls).toEqual(has ? [] : [["g", "t-0", 3, [{ first: 4, last: 6 }]]]);
     const warning = [{ firstOffset: 4, lastOffset: 6 }, expect.stringContaining("share.delivery.count.limit=1")];
     expect(logger.warn.mock.calls).toMatchObject(has ? [] : [warning]);
   },

@@ -17,6 +17,7 @@ import type { Partition } from "../partition/partition.ts";
 import type { BrokerParts } from "../parts.ts";
 import type { DeadLetterTopics } from "./dead-letter-topics.ts";
 import { DeadLetterWriter } from "./dead-letter-writer.ts";
+import type { Worker } from "./share-session.ts";
 
 export interface HostedParts extends Pick<BrokerParts, "clock" | "timers" | "logger"> {
   readonly shares: ShareCoordinator;
@@ -134,7 +135,7 @@ export class HostedSharePartition {
     const { groupId: group } = this.key;
     const { name: partition } = this.partition;
     const lostCount = sum(spans, ({ first, last }) => last - first + 1);
-    this.parts.shares.losses.add(group, partition, lostCount);
+    this.parts.shares.losses.add(group, partition, lostCount, spans);
     this.parts.logger.warn(
       { group, partition, lostCount, firstOffset: spans[0]!.first, lastOffset: spans.at(-1)!.last },
       `the share group has given up records after share.delivery.count.limit=${this.limits.deliveryCountMax} deliveries; set its errors.deadletterqueue.topic.name to keep such records`,
@@ -155,18 +156,22 @@ export class HostedSharePartition {
   // --- changes ---------------------------------------------------------------------------------
 
   /** Resolves with NONE (0) once the acknowledgement is persisted, otherwise with the error code for the client. */
-  async acknowledge(memberId: string, batches: readonly AcknowledgementBatch[]): Promise<number> {
+  async acknowledge(memberId: string, batches: readonly AcknowledgementBatch[], isGivingBack = false): Promise<number> {
     await this.loaded;
     if (this.isClosed) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
     if (this.state === null) return this.errorCode;
-    const outcome = this.state.acknowledge(memberId, batches, this.limits, this.parts.clock.monotonicMs());
+    const nowMs = this.parts.clock.monotonicMs();
+    const outcome = this.state.acknowledge(memberId, batches, this.limits, nowMs, isGivingBack);
     if (outcome.errorCode !== ErrorCode.NONE || !("transition" in outcome)) return outcome.errorCode;
     this.timeLocks();
     return outcome.transition === null ? ErrorCode.NONE : this.persist(outcome.transition);
   }
 
-  releaseMember(memberId: string): void {
-    const transition = this.state?.releaseMember(memberId) ?? null;
+  releaseMember(memberId: string, crashed: Worker | null = null): void {
+    const { state } = this;
+    if (state === null) return;
+    const transition =
+      crashed === null ? state.releaseMember(memberId) : state.releaseCrashed(memberId, this.limits, crashed.setsAside);
     if (transition !== null) void this.persist(transition);
   }
 

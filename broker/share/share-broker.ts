@@ -26,6 +26,7 @@ export type FoundShare =
 export interface AcknowledgeRules {
   readonly typeMax: number;
   readonly isRenewAck: boolean;
+  readonly isGivingBack?: boolean;
 }
 
 /** The first version of ShareFetch and ShareAcknowledge that has acknowledge type 4 (renew). */
@@ -43,7 +44,7 @@ export class ShareBroker {
     this.hosted = new HostedSharePartitions({ ...parts, shares, deadLetterTopics: new DeadLetterTopics(parts) });
     this.sessions = new ShareSessionCache(
       () => shares.config.sessionCountMax,
-      ({ groupId, memberId }) => this.hosted.releaseMember(groupId, memberId),
+      ({ groupId, memberId }, crashed) => this.hosted.releaseMember(groupId, memberId, crashed),
     );
   }
 
@@ -79,7 +80,7 @@ export class ShareBroker {
       lastOffset: Number(batch.lastOffset),
       types: batch.acknowledgeTypes,
     }));
-    return { errorCode: await found.hosted.acknowledge(memberId, asked), errorMessage: null };
+    return { errorCode: await found.hosted.acknowledge(memberId, asked, rules.isGivingBack), errorMessage: null };
   }
 }
 

@@ -2,7 +2,7 @@
 // are added or released, but no longer than its deadline, and then returns the available records, however few. The buffer with the records goes back to
 // `responseBuffers` when the response is sent.
 import { mebibyte } from "@blumfeld/core/base";
-import type { AcquiredRange } from "@blumfeld/core/coordinator";
+import { type AcquiredRange, suspicions } from "@blumfeld/core/coordinator";
 import { ErrorCode, type ShareFetchRequest } from "@blumfeld/core/protocol";
 import { WheelTimer } from "@blumfeld/host/process";
 import type { ConnectionContext } from "../base/request-context.ts";
@@ -33,6 +33,7 @@ export class ShareFetchItem {
   errorCode: number;
   records: Buffer = noBytes;
   acquired: readonly AcquiredRange[] = [];
+  suspicion: number = suspicions.none;
   wasLookedAt = false;
 
   constructor(item: ShareSessionItem, found: FoundShare) {
@@ -211,7 +212,7 @@ export class ShareFetch extends WheelTimer implements WaitingFetch, ShareWaiter 
     if (hosted.isBusy) return null;
     const { partition, state } = hosted;
     hosted.followLogStart(state);
-    if (!state.canAcquire(hosted.limits)) return null;
+    if (!state.canAcquire(hosted.limits, this.ask.request.isWorker)) return null;
     const fetch = new FetchItem(share.topic, share.item.topicId, share.item.partition);
     fetch.partition = partition;
     fetch.fetchOffset = state.nextFetchOffset();
@@ -246,6 +247,8 @@ export class ShareFetch extends WheelTimer implements WaitingFetch, ShareWaiter 
         recordCountMax: left,
         batchRecordCount: request.batchSize,
         isStrict: request.shareAcquireMode === acquireModeRecordLimit,
+        isWorker: request.isWorker,
+        hasOthers: this.acquiredCount > 0,
       },
       hosted.limits,
       now,
@@ -257,6 +260,9 @@ export class ShareFetch extends WheelTimer implements WaitingFetch, ShareWaiter 
     const first = share.acquired[0];
     const last = share.acquired[share.acquired.length - 1];
     if (first === undefined || last === undefined) return false;
+    if (request.isWorker) share.suspicion = hosted.state.suspicionOf(first.firstOffset, hosted.limits);
+    // A suspect is the only record of its response.
+    if (share.suspicion !== suspicions.none) this.acquiredCount = request.maxRecords;
     const from = batches.find((batch) => batch.last >= first.firstOffset)?.position ?? 0;
     let to = from;
     for (const batch of batches) if (batch.first <= last.lastOffset) to = batch.end;

@@ -9,12 +9,18 @@ export interface ShareSessionItem {
   readonly partition: number;
 }
 
+export interface Worker {
+  readonly setsAside: boolean;
+}
+
 export class ShareSession {
   readonly groupId: string;
   readonly memberId: string;
   readonly connection: ConnectionContext;
   /** The session epoch that the member's next request must have. */
   epoch = 1;
+  /** Null unless the last fetch came from a worker. */
+  worker: Worker | null = null;
   readonly items = new Map<string, ShareSessionItem>();
   forgetClose: () => void = () => {};
 
@@ -58,9 +64,9 @@ export class ShareSessionCache {
   private readonly sessions = new Map<string, ShareSession>();
   private readonly countMax: () => number;
   /** Called when a session ends: the records that its member had acquired are released. */
-  private readonly onEnd: (session: ShareSession) => void;
+  private readonly onEnd: (session: ShareSession, crashed: Worker | null) => void;
 
-  constructor(countMax: () => number, onEnd: (session: ShareSession) => void) {
+  constructor(countMax: () => number, onEnd: (session: ShareSession, crashed: Worker | null) => void) {
     this.countMax = countMax;
     this.onEnd = onEnd;
   }
@@ -75,7 +81,7 @@ export class ShareSessionCache {
     if (before !== undefined) this.end(before);
     if (this.sessions.size >= this.countMax()) return ErrorCode.SHARE_SESSION_LIMIT_REACHED;
     const session = new ShareSession(groupId, memberId, connection);
-    session.forgetClose = connection.whenClosed(() => this.end(session));
+    session.forgetClose = connection.whenClosed(() => this.end(session, session.worker));
     this.sessions.set(keyOf(groupId, memberId), session);
     return session;
   }
@@ -96,12 +102,12 @@ export class ShareSessionCache {
     return this.sessions.get(keyOf(groupId, memberId)) ?? null;
   }
 
-  end(session: ShareSession): void {
+  end(session: ShareSession, crashed: Worker | null = null): void {
     const key = keyOf(session.groupId, session.memberId);
     if (this.sessions.get(key) !== session) return;
     this.sessions.delete(key);
     session.forgetClose();
-    this.onEnd(session);
+    this.onEnd(session, crashed);
   }
 }
 

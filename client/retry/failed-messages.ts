@@ -12,6 +12,7 @@ import type { ProducerRecord } from "../base/records.ts";
 import { thrownMessage } from "../base/thrown.ts";
 import type { ClientOptions } from "../connection/options.ts";
 import type { Message } from "../consumer/message.ts";
+import type { FailureDecision } from "../handlers/handler-run.ts";
 import {
   type Failure,
   type FailureOrigin,
@@ -189,6 +190,26 @@ export class FailedMessages {
     });
   }
 
+  /** What `run` does after a failure. `ask` decides about a message that has no attempt left and no dead-letter topic. */
+  async decide(
+    message: Message,
+    error: unknown,
+    attemptsHere: number,
+    ask: () => FailureDecision | Promise<FailureDecision> | undefined,
+  ): Promise<FailureDecision> {
+    const fate = await this.fateOf(message, error, attemptsHere);
+    if (fate === "exhausted") return (await ask()) ?? "stop";
+    return fate === "done" ? "skip" : fate;
+  }
+
+  /** Writes a message to the dead-letter topic, whatever attempts it has left. */
+  setAside(message: Message, error: unknown, attempts: number): Promise<Fate> {
+    return this.#sendLetter(message, { from: message, attempts, error, dueMs: null }).catch((failure: unknown) => {
+      if (!isUnavailable(failure)) throw failure;
+      return this.#waitAfter(message, failure);
+    });
+  }
+
   #waitAfter(message: Message, error: unknown): Fate {
     const { offset, partition, topic } = message;
     const waits = this.#waits.get(message) ?? 0;
@@ -200,7 +221,7 @@ export class FailedMessages {
   }
 
   async #countAttempt(message: Message, error: unknown, attemptsHere: number, write?: CopyWriter): Promise<Fate> {
-    const { offset, partition, topic } = message;
+    const { topic } = message;
     const waits = this.#waits.get(message) ?? 0;
     const retry = this.#retry;
     const before = this.#failureOf(message);
@@ -217,12 +238,18 @@ export class FailedMessages {
       await this.#send(name, message, { from, attempts, error, dueMs: this.#wallMs() + delayMs }, write);
       return "done";
     }
+    return this.#sendLetter(message, { from, attempts, error, dueMs: null }, write);
+  }
+
+  async #sendLetter(message: Message, failure: Omit<Failure, "groupId">, write?: CopyWriter): Promise<Fate> {
+    const { offset, partition, topic } = message;
+    const retry = this.#retry;
     // A subscription may include the dead-letter topic. A copy of a dead letter would then be read and copied for ever.
     if (retry.deadLetter === null || retry.deadLetter === message.topic) return "exhausted";
-    await this.#send(retry.deadLetter, message, { from, attempts, error, dueMs: null }, write);
+    await this.#send(retry.deadLetter, message, failure, write);
     // The error may quote the record, so it is only in the dead letter's headers.
     const text = `a message has failed, and was written to the dead-letter topic ${retry.deadLetter}`;
-    this.#logger.warn({ topic, partition, offset, attempts }, text);
+    this.#logger.warn({ topic, partition, offset, attempts: failure.attempts }, text);
     return "done";
   }
 

@@ -38,6 +38,7 @@ const choice = "set retry.redelivery to false if it uses offsets as positions, a
 const oldOffsetText = `the handler has read the old offset of a replayed letter, and may have skipped it; ${choice}`;
 const positionsText =
   "a worker that calls seek or reads offsets may skip a letter for its old offset, so the next replay sends this one to all groups; set retry.redelivery to true if the worker expects old offsets";
+const returnedText = `the handler has run, but has read the letter's old offset and may have skipped it, so another replay may repeat its work; ${choice}`;
 const unwantedText = "the worker has retry.redelivery set to false; the next replay sends this letter to all groups";
 
 /** Shows a redelivered message at its original place, because handlers choose their work by `message.topic`. */
@@ -79,7 +80,7 @@ export function withOriginalPlaces<Context>(
       // repeat is better than a loss. If a user has chosen the group, only a handler that read nothing else is doubted.
       const hasReadOnlyPlace = [...read].every((name) => placeFields.includes(name));
       const mayBeSkipped = read.has("offset") && (isByDefault || hasReadOnlyPlace);
-      if (isWanted === undefined && mayBeSkipped) throw new RedeliveryRefused(positionsText);
+      if (isWanted === undefined && mayBeSkipped) throw new RedeliveryRefused(returnedText);
       return result;
     } finally {
       running.delete(origin);

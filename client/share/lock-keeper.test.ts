@@ -92,12 +92,12 @@ test("a slow stop repeats no handled message, and uses up no delivery of the oth
   });
 });
 
-test("the renewals end with the run, also if the consumer stays open", async () => {
-  const { rest, simulate, work, worker } = await queueOf(2);
+test("the locks end with the run, also if the consumer stays open", async () => {
+  const { rest, simulate, worker } = await queueOf(2);
   const stop = new AbortController();
   await simulate(async () => {
     await worker.run({ signal: stop.signal, eachMessage: () => stop.abort() });
-    expect(await work(6000).then(rest)).toEqual(["1:2"]);
+    expect(await rest()).toEqual(["1:1"]);
     await worker.close();
   });
 });

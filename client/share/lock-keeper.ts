@@ -12,6 +12,8 @@ export interface Acquisition {
   readonly node: ShareNode;
   /** When the locks were taken, on the monotonic clock. */
   readonly acquiredMs: number;
+  /** One of `suspicions`: whether the broker thinks that this message has crashed workers. */
+  readonly suspicion: number;
   /** When they were taken or last renewed. */
   lockedMs: number;
   /** Whether these locks may end before those of other messages, because a renewal has omitted them or has failed. */

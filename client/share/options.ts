@@ -12,11 +12,24 @@ export interface ShareConsumerOptions extends ClientOptions {
    * none of them, the message's acquisition lock expires and another member gets the message.
    */
   readonly acknowledgement?: "implicit" | "explicit";
+  /**
+   * Where a new group starts. It is stored as the group's setting share.auto.offset.reset, which needs the permission
+   * AlterConfigs on the group. Default: that setting, and without it "latest", with a warning if records are passed over.
+   */
+  readonly autoOffsetReset?: "earliest" | "latest" | { readonly byDurationMs: number };
+  /**
+   * It is stored as the group's setting share.isolation.level. Default: that setting. Without it, `run` stores
+   * "read_committed", and loops read uncommitted records.
+   */
+  readonly isolationLevel?: "read_committed" | "read_uncommitted";
   /** Called for each acknowledgement that was sent, with the brokers' answer. */
   readonly onAcknowledged?: (outcome: AcknowledgementOutcome) => void;
-  /** The most messages that `poll` returns. Also the number of records that a fetch asks for: see `acquireMode`. Default 500. */
+  /** The most messages that `poll` returns. Also the most records that a fetch asks for: see `acquireMode`. Default 500. */
   readonly pollRecordsMax?: number;
-  /** "batch-optimized" (default): acquires whole batches, so the last one may exceed pollRecordsMax. "record-limit": never more than pollRecordsMax. */
+  /**
+   * "batch-optimized" (the default of loops) acquires whole batches, so the last one may exceed pollRecordsMax.
+   * "record-limit" (the default of `run`) never acquires more, and `run` asks only for what it can start soon.
+   */
   readonly acquireMode?: "batch-optimized" | "record-limit";
   /** The broker answers a fetch when it has this many bytes, or after fetchWaitMsMax. Default 1. */
   readonly fetchBytesMin?: number;
@@ -34,6 +47,8 @@ export interface ShareConsumerOptions extends ClientOptions {
 const shareOptionNames: Readonly<Record<Exclude<keyof ShareConsumerOptions, keyof ClientOptions>, true>> = {
   groupId: true,
   acknowledgement: true,
+  autoOffsetReset: true,
+  isolationLevel: true,
   onAcknowledged: true,
   pollRecordsMax: true,
   acquireMode: true,
@@ -64,6 +79,10 @@ export interface ResolvedShareOptions {
   readonly pollRecordsMax: number;
   /** The option `acquireMode` as the number that requests contain. */
   readonly acquireMode: number;
+  /** Whether `run` asks only for the records that it can start soon. */
+  readonly isPaced: boolean;
+  /** The settings of the group that the options ask for. */
+  readonly groupSettings: ReadonlyMap<string, string>;
   readonly fetchBytesMin: number;
   readonly fetchWaitMsMax: number;
   readonly fetchBytesMax: number;
@@ -71,6 +90,9 @@ export interface ResolvedShareOptions {
   readonly decompressedBytesMax: number;
   readonly rack: string | null;
 }
+
+export const startSetting = "share.auto.offset.reset";
+export const isolationSetting = "share.isolation.level";
 
 const int32Max = 0x7fff_ffff;
 const mebibyte = 1024 * 1024;
@@ -80,6 +102,17 @@ function oneOf<Value extends string>(name: string, value: Value | undefined, val
   if (!values.includes(value))
     throw clientError("CLIENT_INVALID_OPTION", `${name}=${value} is not ${values.join(" or ")}`);
   return value;
+}
+
+function groupSettingsOf({ autoOffsetReset: start, isolationLevel }: ShareConsumerOptions): Map<string, string> {
+  const settings = new Map<string, string>();
+  if (typeof start === "object" && start !== null) {
+    const durationMs = checkedNumber("autoOffsetReset.byDurationMs", start.byDurationMs ?? Number.NaN, 0, 0);
+    settings.set(startSetting, `by_duration:PT${durationMs / 1000}S`);
+  } else if (start !== undefined) settings.set(startSetting, oneOf("autoOffsetReset", start, ["earliest", "latest"]));
+  if (isolationLevel !== undefined)
+    settings.set(isolationSetting, oneOf("isolationLevel", isolationLevel, ["read_committed", "read_uncommitted"]));
+  return settings;
 }
 
 export function resolveShareOptions(options: ShareConsumerOptions): ResolvedShareOptions {
@@ -98,6 +131,8 @@ export function resolveShareOptions(options: ShareConsumerOptions): ResolvedShar
     pollRecordsMax: number("pollRecordsMax", 500, 1),
     acquireMode:
       oneOf("acquireMode", options.acquireMode, ["batch-optimized", "record-limit"]) === "record-limit" ? 1 : 0,
+    isPaced: options.acquireMode !== "batch-optimized",
+    groupSettings: groupSettingsOf(options),
     fetchBytesMin: number("fetchBytesMin", 1, 0),
     fetchWaitMsMax: number("fetchWaitMsMax", 500, 0),
     fetchBytesMax: number("fetchBytesMax", 50 * mebibyte, 1),

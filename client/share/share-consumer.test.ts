@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { ShareConsumer } from "./share-consumer.ts";
 import type { ShareMessage } from "./share-message.ts";
 
-test("an unfinished message is released by the next read, and that of a run also by a commit", async () => {
+test("a loop's unfinished message is released by the next read, and that of a run returns uncounted at its end", async () => {
   await using cluster = await startCluster();
   const place = { topic: "jobs", partition: 0 };
   await cluster.producer().send({ ...place, value: "a" });
@@ -25,15 +25,10 @@ test("an unfinished message is released by the next read, and that of a run also
     for await (const message of consumer) if (deliveries.push(message) === 1) break;
     await runUntilRetry();
     await runUntilRetry();
-    expect(consumer.heldCount).toBe(1);
-    await consumer.commit();
     expect(consumer.heldCount).toBe(0);
-    await runUntilRetry();
-    deliveries.at(-1)!.accept();
-    await consumer.commit();
   }
   await cluster.clock.pass(readAll().finally(() => consumer.close()));
-  expect(deliveries.map(({ deliveryCount }) => deliveryCount)).toEqual([1, 2, 3, 4]);
+  expect(deliveries.map(({ deliveryCount }) => deliveryCount)).toEqual([1, 2, 2]);
 });
 
 test("close uses up no delivery of a message whose partition the member no longer reads", async () => {

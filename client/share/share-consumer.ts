@@ -14,19 +14,9 @@
 // that no other member could get.
 
 import { unlessAborted } from "@blumfeld/core/base";
-import { batchRecordsBytes, DecompressionProblem, storedBatch } from "@blumfeld/core/compression";
-import {
-  batchBaseOffset,
-  fetchedOrder,
-  misplacedReason,
-  type RecordBatchView,
-  RecordCursor,
-  storedDamage,
-  wholeSizeAt,
-} from "@blumfeld/core/model";
+import { RecordCursor } from "@blumfeld/core/model";
 import { ErrorCode, errorOf } from "@blumfeld/core/protocol";
 import { clientFacts } from "../base/client-facts.ts";
-import { decompressionError } from "../base/compression.ts";
 import { clientError, errorFromCode, KafkaError } from "../base/errors.ts";
 import { type TopicInput, topicNameOf } from "../base/records.ts";
 import type { WaitOptions } from "../base/waiting.ts";
@@ -36,17 +26,19 @@ import { checkedNumber, clientOptionsOf } from "../connection/options.ts";
 import { pollIntervalMsDefault } from "../consumer/group/options.ts";
 import { MessageOrigin } from "../consumer/message.ts";
 import { isCalledByStream } from "../consumer/open-loops.ts";
-import { checkHandlers } from "../handlers/handler-run.ts";
 import { CorruptBatchError } from "../log/corrupt-batch.ts";
 import { FailedMessages } from "../retry/failed-messages.ts";
 import { resolveRetry } from "../retry/options.ts";
+import { acquiredBatches } from "./acquired-batches.ts";
 import { acquiredOffsets, deliveryCountOf } from "./acquired-records.ts";
+import { GroupSetup } from "./group-setup.ts";
+import { JobSupply } from "./job-supply.ts";
 import { type Acquisition, LockKeeper } from "./lock-keeper.ts";
 import { type ResolvedShareOptions, resolveShareOptions, type ShareConsumerOptions } from "./options.ts";
-import { ShareMembership } from "./share-membership.ts";
+import { type AssignedTopic, ShareMembership } from "./share-membership.ts";
 import { type Acknowledger, ShareMessage } from "./share-message.ts";
-import { type ShareFetchAnswer, ShareNode, type SharePartition, shareKey } from "./share-node.ts";
-import { ShareRunner, type ShareRunOptions, withRetries } from "./share-run.ts";
+import { type ShareAsk, type ShareFetchAnswer, ShareNode, type SharePartition, shareKey } from "./share-node.ts";
+import { checkShareRunOptions, ShareRunner, type ShareRunOptions } from "./share-run.ts";
 
 type PartitionData = ShareFetchAnswer["responses"][number]["partitions"][number];
 
@@ -83,12 +75,14 @@ export class ShareConsumer implements AsyncIterable<ShareMessage>, AsyncDisposab
   readonly #inLoops = new Set<ShareMessage>();
   /** The messages whose loops `break` or an error has ended. */
   readonly #abandoned: ShareMessage[] = [];
-  /** The messages that the last run has left unfinished. */
-  #interrupted: ShareMessage[] = [];
   #waitingLoopCount = 0;
   #topics: readonly string[] = [];
   #runner: ShareRunner | null = null;
+  #supply: JobSupply | null = null;
   readonly #keeper: LockKeeper;
+  readonly #setup: GroupSetup;
+  #preparing: Promise<void> | null = null;
+  readonly #closed = new AbortController();
   /** When the program last took a message or renewed a lock. */
   #progressMs = 0;
 
@@ -101,6 +95,7 @@ export class ShareConsumer implements AsyncIterable<ShareMessage>, AsyncDisposab
       topicIdleMsMax: Number.MAX_SAFE_INTEGER,
     });
     this.#membership = new ShareMembership(this.#cluster, this.#options, () => this.#wake());
+    this.#setup = new GroupSetup(clientOptionsOf(options), this.#cluster, this.#options);
     this.#stopListening = this.#cluster.metadata.onUpdate(() => this.#wake());
     this.#keeper = new LockKeeper(this.#cluster.context, {
       nodes: this.#nodes,
@@ -189,22 +184,29 @@ export class ShareConsumer implements AsyncIterable<ShareMessage>, AsyncDisposab
   async run(options: ShareRunOptions): Promise<void> {
     this.#checkOpen();
     if (this.#runner !== null) throw clientError("CLIENT_INVALID_ARGUMENT", "the consumer is already running");
-    checkHandlers({ eachMessage: options.eachMessage ?? "undefined", onError: options.onError });
+    checkShareRunOptions(options);
     const concurrency = checkedNumber("concurrency", options.concurrency, 1, 1);
     const { clock, deadlines, programLogger: logger } = this.#cluster.context;
-    const retry = options.retry === undefined ? null : resolveRetry(options.retry);
+    // No job waits behind a retry here, and nobody would read retry topics.
+    const retry = options.retry === undefined ? null : resolveRetry({ ...options.retry, topics: false });
     const { groupId } = this.#options;
     const failed =
       retry === null ? null : new FailedMessages(clientOptionsOf(this.#given), retry, groupId, () => clock.wallMs());
     this.#onAsk();
-    this.#runner = new ShareRunner(failed === null ? options : withRetries(options, failed), concurrency, {
-      next: async (signal) => {
-        const { done, value } = await this.messages({ signal }).next();
-        return done === true ? null : value;
-      },
-      isHeld: (message) => this.#held.has(message),
+    this.#supply = new JobSupply(this.#cluster.context, this.#options, this.#setup, {
+      setsAside: retry?.deadLetter != null,
+      nodes: this.#nodes,
+      held: this.#held,
+      buffered: () => this.#atHand,
+      take: () => this.#takeJob(),
+      fetch: (ask) => this.#fetchAll(ask),
+      woken: (signal) => this.#wakers.woken(signal),
+      drop: (messages) => this.#drop(messages),
+    });
+    this.#runner = new ShareRunner(options, concurrency, failed, this.#supply, {
       after: (delayMs, callback) => deadlines.after(delayMs, callback),
       sleep: (delayMs, signal) => deadlines.sleep(delayMs, signal),
+      nowMs: () => clock.monotonicMs(),
       logger,
       handlerMsMax: pollIntervalMsDefault,
       client: clientFacts(this.#cluster, groupId),
@@ -213,7 +215,9 @@ export class ShareConsumer implements AsyncIterable<ShareMessage>, AsyncDisposab
       await failed?.open(this.#topics);
       await this.#runner.run();
     } finally {
-      this.#interrupted = this.#runner.interrupted;
+      // After this, the program may exit without `close`: nothing is repeated, and no delivery is used up.
+      await this.#supply.close();
+      this.#supply = null;
       this.#runner = null;
       await failed?.close();
     }
@@ -231,7 +235,6 @@ export class ShareConsumer implements AsyncIterable<ShareMessage>, AsyncDisposab
    * that the brokers refuse.
    */
   async commit(options: WaitOptions = {}): Promise<void> {
-    this.#releaseAll(this.#interrupted);
     this.#acceptDelivered();
     const commits = Promise.allSettled([...this.#nodes.values()].map((node) => node.commit()));
     const outcomes = await unlessAborted(commits, options.signal);
@@ -259,7 +262,9 @@ export class ShareConsumer implements AsyncIterable<ShareMessage>, AsyncDisposab
 
   async #close(): Promise<void> {
     this.#wake();
+    this.#closed.abort();
     await this.#runner?.drained();
+    await this.#preparing;
     this.#keeper.close();
     await Promise.all([...this.#nodes.values()].map((node) => node.close()));
     await this.#membership.leave();
@@ -274,6 +279,7 @@ export class ShareConsumer implements AsyncIterable<ShareMessage>, AsyncDisposab
     const held = this.#heldOf(message);
     this.#held.delete(message);
     held.node.acknowledgementsOf(held.where, this.#keeper.isAtRisk(held)).set(message.offset, type);
+    this.#supply?.onAcknowledged();
   }
 
   async #renew(message: ShareMessage): Promise<void> {
@@ -307,7 +313,6 @@ export class ShareConsumer implements AsyncIterable<ShareMessage>, AsyncDisposab
 
   #onLoopAsk(): void {
     this.#releaseAll(this.#abandoned);
-    this.#releaseAll(this.#interrupted);
     this.#acceptDelivered(this.#inLoops);
   }
 
@@ -326,6 +331,18 @@ export class ShareConsumer implements AsyncIterable<ShareMessage>, AsyncDisposab
     }
   }
 
+  #takeJob(): ShareMessage | null | "closed" {
+    if (this.#closing !== null) return "closed";
+    this.#throwError();
+    return this.#atHand.shift() ?? null;
+  }
+
+  /** Forgets messages whose locks this member no longer has. */
+  #drop(messages: Iterable<ShareMessage>): void {
+    for (const message of messages) this.#held.delete(message);
+    this.#atHand = this.#atHand.filter((message) => this.#held.has(message));
+  }
+
   #handOut(count: number): ShareMessage[] {
     const messages = this.#atHand.splice(0, count);
     this.#progressMs = this.#cluster.context.clock.monotonicMs();
@@ -337,10 +354,14 @@ export class ShareConsumer implements AsyncIterable<ShareMessage>, AsyncDisposab
   // --- fetching ---------------------------------------------------------------------------------
 
   /** Sends a fetch to each broker that leads an assigned partition, unless one is already in flight to it. */
-  #fetchAll(): void {
+  #fetchAll(ask?: ShareAsk): void {
     const { clock, deadlines } = this.#cluster.context;
+    const { acquireMode, fetchWaitMsMax, isPaced, pollRecordsMax } = this.#options;
     const now = clock.monotonicMs();
     const byLeader = this.#targets();
+    if (byLeader.size > 0 && !this.#isPrepared()) return;
+    const asked = ask ?? { recordCountMax: pollRecordsMax, acquireMode, waitMsMax: fetchWaitMsMax, isWorker: false };
+    const recordCountMax = Math.ceil(asked.recordCountMax / (asked.isWorker && isPaced ? byLeader.size : 1));
     for (const node of this.#nodes.values()) {
       if (!byLeader.has(node.nodeId) && node.hasAcknowledgements) void node.commit().catch(() => {});
     }
@@ -348,14 +369,32 @@ export class ShareConsumer implements AsyncIterable<ShareMessage>, AsyncDisposab
       const node = this.#nodeOf(nodeId);
       if (node.isFetching) continue;
       if (node.notBeforeMs > now) deadlines.after(node.notBeforeMs - now, () => this.#wake());
-      else void this.#fetch(node, targets);
+      else void this.#fetch(node, targets, { ...asked, recordCountMax });
     }
+  }
+
+  /** Whether the group is ready for a fetch. If not, this begins to prepare it, and wakes the readers afterwards. */
+  #isPrepared(): boolean {
+    const isRun = this.#runner !== null;
+    if (this.#setup.isPrepared(this.#topics, isRun)) return true;
+    this.#preparing ??= this.#setup
+      .prepare(this.#topics, isRun, this.#closed.signal)
+      .catch((error: unknown) => {
+        // A call is retried until its timeout, and an outage must not end the reader.
+        const isPassing = error instanceof KafkaError && error.retriable;
+        if (this.#closing === null && !isPassing) this.#error ??= error as KafkaError;
+      })
+      .finally(() => {
+        this.#preparing = null;
+        this.#wake();
+      });
+    return false;
   }
 
   #targets(): Map<number, SharePartition[]> {
     const { metadata } = this.#cluster;
     const byLeader = new Map<number, SharePartition[]>();
-    for (const { partitions, topicId } of this.#membership.assigned) {
+    for (const { partitions, topicId } of this.#wantedPartitions()) {
       const topic = metadata.topicName(topicId);
       if (topic === undefined) {
         metadata.requestRefresh();
@@ -375,6 +414,23 @@ export class ShareConsumer implements AsyncIterable<ShareMessage>, AsyncDisposab
     return byLeader;
   }
 
+  /**
+   * A worker takes jobs from all partitions, which brokers allow. With only the assigned ones, it would idle beside the
+   * backlog of another worker, or of one that has crashed and is still a member.
+   */
+  #wantedPartitions(): readonly AssignedTopic[] {
+    const { assigned } = this.#membership;
+    if (this.#runner === null || !this.#options.isPaced || assigned.length === 0) return assigned;
+    const { metadata } = this.#cluster;
+    const known = this.#topics.flatMap((name) => metadata.topic(name) ?? []);
+    const all = known.map(({ id, partitions }) => ({ topicId: id, partitions: [...partitions.keys()] }));
+    // An assignment is the first news of a new topic or partition.
+    const isKnown = ({ partitions, topicId }: AssignedTopic): boolean =>
+      all.some((one) => one.topicId === topicId && partitions.every((index) => index < one.partitions.length));
+    if (!assigned.every(isKnown)) metadata.requestRefresh();
+    return all;
+  }
+
   #nodeOf(nodeId: number): ShareNode {
     let node = this.#nodes.get(nodeId);
     if (node === undefined) {
@@ -388,19 +444,21 @@ export class ShareConsumer implements AsyncIterable<ShareMessage>, AsyncDisposab
   /** The brokers deliver these messages again, so handling them now would only double the work. */
   #onLost(nodeId: number, key: string | null): void {
     const dropped = new Set(this.#atHand.concat(this.#runner?.unfinished ?? []));
+    const lost = new Set<ShareMessage>();
     for (const [message, held] of this.#held) {
       if (held.node.nodeId !== nodeId || (key !== null && shareKey(held.where) !== key)) continue;
       // A loop may still acknowledge its message, which must not throw.
-      if (dropped.has(message)) this.#held.delete(message);
+      if (dropped.has(message)) lost.add(message);
       else held.isLeftBehind = true;
     }
-    this.#atHand = this.#atHand.filter((message) => this.#held.has(message));
+    this.#drop(lost);
+    this.#runner?.onLost(lost);
   }
 
-  async #fetch(node: ShareNode, targets: readonly SharePartition[]): Promise<void> {
+  async #fetch(node: ShareNode, targets: readonly SharePartition[], ask: ShareAsk): Promise<void> {
     node.isFetching = true;
     try {
-      this.#onAnswer(node, targets, await node.fetch(targets));
+      this.#onAnswer(node, targets, await node.fetch(targets, ask));
     } catch (error) {
       this.#onFailure(node, error);
     } finally {
@@ -414,8 +472,7 @@ export class ShareConsumer implements AsyncIterable<ShareMessage>, AsyncDisposab
     if (!(error instanceof KafkaError)) throw error;
     // The request to this broker has failed. The broker may have released the records that this consumer had acquired from it, and other members may have them
     // by now. So this consumer drops its messages with these records.
-    for (const [message, held] of this.#held) if (held.node === node) this.#held.delete(message);
-    this.#atHand = this.#atHand.filter((message) => this.#held.has(message));
+    this.#drop([...this.#held].flatMap(([message, held]) => (held.node === node ? message : [])));
     const { clock, options } = this.#cluster.context;
     node.notBeforeMs = clock.monotonicMs() + options.retryBackoffMs;
     const isSession = error.code === "SHARE_SESSION_NOT_FOUND" || error.code === "INVALID_SHARE_SESSION_EPOCH";
@@ -432,9 +489,10 @@ export class ShareConsumer implements AsyncIterable<ShareMessage>, AsyncDisposab
         const where = byKey.get(shareKey({ topicId, partition: data.partitionIndex }));
         if (where === undefined) continue;
         if (data.errorCode !== ErrorCode.NONE) this.#onPartitionError(node, where, data, answer);
-        else if (data.acquiredRecords.length > 0) this.#acquire(node, where, data);
+        else if (data.acquiredRecords.length > 0) this.#acquire(node, where, data, answer.suspicion);
       }
     }
+    this.#supply?.onFetched(answer);
   }
 
   #onPartitionError(node: ShareNode, where: SharePartition, data: PartitionData, answer: ShareFetchAnswer): void {
@@ -448,7 +506,7 @@ export class ShareConsumer implements AsyncIterable<ShareMessage>, AsyncDisposab
   }
 
   /** Turns acquired records into messages. Offsets without a message (control records, compacted records) are acknowledged as gaps. */
-  #acquire(node: ShareNode, where: SharePartition, data: PartitionData): void {
+  #acquire(node: ShareNode, where: SharePartition, data: PartitionData, suspicion: number): void {
     const gaps = acquiredOffsets(data.acquiredRecords);
     if ("problem" in gaps) {
       this.#error ??= clientError("CLIENT_CORRUPT_BATCH", `${where.topic}-${where.partition}: ${gaps.problem}`);
@@ -456,14 +514,11 @@ export class ShareConsumer implements AsyncIterable<ShareMessage>, AsyncDisposab
       return;
     }
     const acquiredMs = this.#cluster.context.clock.monotonicMs();
-    const acquisition = { where, node, acquiredMs, lockedMs: acquiredMs, isLeftBehind: false };
+    const acquisition = { where, node, suspicion, acquiredMs, lockedMs: acquiredMs, isLeftBehind: false };
     this.#keeper.start();
     try {
-      for (const batch of this.#batches(
-        where,
-        data.records ?? Buffer.alloc(0),
-        Number(data.acquiredRecords[0]?.firstOffset ?? 0),
-      )) {
+      const from = Number(data.acquiredRecords[0]?.firstOffset ?? 0);
+      for (const batch of acquiredBatches(where, data.records ?? Buffer.alloc(0), from, this.#options)) {
         if (batch.view.isControl) continue;
         const cursor = new RecordCursor().openRecords(batch.view, batch.records);
         const origin = new MessageOrigin(where.topic, where.partition, cursor);
@@ -488,35 +543,9 @@ export class ShareConsumer implements AsyncIterable<ShareMessage>, AsyncDisposab
     }
     if (gaps.size === 0) return;
     const acks = node.acknowledgementsOf(where);
-    for (const offset of gaps) acks.set(offset, "gap");
-  }
-
-  *#batches(where: SharePartition, buffer: Buffer, from: number): Iterable<{ view: RecordBatchView; records: Buffer }> {
-    const { checkCrcs, decompressedBytesMax } = this.#options;
-    const { isMisplaced, sizeBytes } = fetchedOrder(buffer, from, -1);
-    const misplacedAt = isMisplaced && checkCrcs ? sizeBytes : -1;
-    const { partition, topic } = where;
-    let offset = from;
-    for (let at = 0; ; ) {
-      const size = wholeSizeAt(buffer, at);
-      if (size < 0) return;
-      const damage = at === misplacedAt ? misplacedReason : storedDamage(buffer, at);
-      const place = `${where.topic}-${where.partition}`;
-      if (damage !== null && (damage !== "crc-mismatch" || checkCrcs))
-        throw new CorruptBatchError(
-          { topic, partition, offset, nextOffset: offset + 1 },
-          damage,
-          "CLIENT_CORRUPT_BATCH",
-        );
-      const bounds = { outputBytesMax: decompressedBytesMax };
-      const view = storedBatch(buffer, at, bounds);
-      const records = view instanceof DecompressionProblem ? view : batchRecordsBytes(view, bounds);
-      if (view instanceof DecompressionProblem || records instanceof DecompressionProblem)
-        throw decompressionError(`${place} at offset ${batchBaseOffset(buffer, at)}`, records as DecompressionProblem);
-      yield { view, records };
-      offset = view.nextOffset;
-      at += size;
-    }
+    // The broker keeps accepted neighbours as one range, however many there are behind a job that waits for its retry.
+    const type = this.#runner === null ? "gap" : "accept";
+    for (const offset of gaps) acks.set(offset, type);
   }
 
   // --- waiting ----------------------------------------------------------------------------------

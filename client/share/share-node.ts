@@ -20,6 +20,22 @@ type Topics = RequestInitOf<typeof ApiKey.ShareFetch>["topics"];
 type Acked = SharePartition & { readonly offsets: readonly number[]; readonly isUnreported?: boolean };
 type Pending = { readonly where: SharePartition; readonly acks: Acknowledgements; readonly isUnreported?: boolean };
 
+/** What one fetch asks for. */
+export interface ShareAsk {
+  readonly recordCountMax: number;
+  readonly acquireMode: number;
+  readonly waitMsMax: number;
+  readonly isWorker: boolean;
+  readonly setsAside?: boolean;
+}
+
+interface Sending {
+  readonly isRenewAck?: boolean;
+  readonly isGivingBack?: boolean;
+  readonly isBesideFetch?: boolean;
+  readonly timeoutMs?: number | undefined;
+}
+
 const epochInitial = 0;
 const epochFinal = -1;
 const epochMax = 0x7fff_ffff;
@@ -35,6 +51,8 @@ export class ShareNode {
   readonly nodeId: number;
   isFetching = false;
   notBeforeMs = 0;
+  /** Whether the broker has understood the last fetch as that of a worker, as only Blumfeld's does. */
+  knowsWorkers = false;
   /** Called when the records of the partition with this `shareKey` have lost their locks. Null means all partitions. */
   onLost: (key: string | null) => void = () => {};
   readonly #cluster: ClusterClient;
@@ -47,6 +65,10 @@ export class ShareNode {
   /** Acknowledgements of locks that may have expired. They are sent apart, or the broker would refuse the others too. */
   readonly #doubtful = new Map<string, Pending>();
   readonly #requests = new OneAtATime();
+  /** The acknowledgements that do not wait for the response to a fetch. They use another connection. */
+  readonly #besideFetch = new OneAtATime();
+  #isFetchSent = false;
+  #isWorker = false;
   /** The outcome of the acknowledgements that were sent in the background since the last fetch or commit. */
   #backgroundFailure: Promise<Error | null> | null = null;
 
@@ -76,7 +98,8 @@ export class ShareNode {
   }
 
   /** Fetches records of these partitions. The same request contains the acknowledgements for these partitions. Rejects if the whole request fails. */
-  fetch(targets: readonly SharePartition[]): Promise<ShareFetchAnswer> {
+  fetch(targets: readonly SharePartition[], ask: ShareAsk): Promise<ShareFetchAnswer> {
+    this.#isWorker = ask.isWorker;
     // A commit reports only the failures since the last fetch, but still waits for the earlier requests.
     this.#backgroundFailure &&= this.#backgroundFailure.then(() => null);
     return this.#requests.run(async () => {
@@ -84,7 +107,12 @@ export class ShareNode {
       const wanted = new Map(targets.map((target) => [shareKey(target), target]));
       if (this.#epoch !== epochInitial && [...this.#pending.keys()].some((key) => !wanted.has(key)))
         await this.#acknowledge(this.#pending, this.#epoch);
-      return this.#fetch(wanted);
+      this.#isFetchSent = true;
+      try {
+        return await this.#fetch(wanted, ask);
+      } finally {
+        this.#isFetchSent = false;
+      }
     });
   }
 
@@ -94,6 +122,27 @@ export class ShareNode {
     this.#backgroundFailure = null;
     const failure = await firstFailure(earlier, this.#sendPending());
     if (failure !== null) throw failure;
+  }
+
+  /** Resolves when the requests that have begun are over, also a fetch. */
+  async settled(): Promise<void> {
+    await Promise.all([this.#requests.settled(), this.#besideFetch.settled()]);
+  }
+
+  /** Releases records that no handler has got. Only a broker that knows workers leaves their delivery uncounted. */
+  giveBack(where: SharePartition, offsets: readonly number[]): void {
+    const acks = new Acknowledgements();
+    for (const offset of offsets) acks.set(offset, "release");
+    const list = [{ where, acks, isUnreported: true }];
+    this.#inBackground(
+      this.#soon((how) => this.#sendAcknowledgements(list, this.#epoch, { ...how, isGivingBack: true })),
+    );
+  }
+
+  /** Sends a request as early as the broker allows. A fetch may wait long for new records. */
+  #soon(send: (how: Sending) => Promise<void>): Promise<void> {
+    const isBesideFetch = this.knowsWorkers && this.#isFetchSent && this.#epoch !== epochInitial;
+    return (isBesideFetch ? this.#besideFetch : this.#requests).run(() => send({ isBesideFetch }));
   }
 
   /** Sends the acknowledgements although the program has not asked for it. */
@@ -108,7 +157,7 @@ export class ShareNode {
 
   #sendPending(): Promise<void> {
     if (!this.hasAcknowledgements) return Promise.resolve();
-    return this.#requests.run(() => this.#acknowledge(this.#pending, this.#epoch));
+    return this.#soon((how) => this.#acknowledge(this.#pending, this.#epoch, how));
   }
 
   /**
@@ -119,7 +168,8 @@ export class ShareNode {
     return this.#requests.run(async () => {
       const acks = new Acknowledgements();
       for (const offset of offsets()) acks.set(offset, "renew");
-      if (!acks.isEmpty) await this.#sendAcknowledgements([{ where, acks, isUnreported: true }], this.#epoch, true);
+      if (acks.isEmpty) return;
+      await this.#sendAcknowledgements([{ where, acks, isUnreported: true }], this.#epoch, { isRenewAck: true });
     });
   }
 
@@ -127,46 +177,54 @@ export class ShareNode {
     return this.#requests.run(async () => {
       const acks = new Acknowledgements();
       acks.set(offset, "renew");
-      await this.#sendAcknowledgements([{ where, acks }], this.#epoch, true);
+      await this.#sendAcknowledgements([{ where, acks }], this.#epoch, { isRenewAck: true });
     });
   }
 
   /** Sends the remaining acknowledgements and closes the session, which releases the records still acquired. */
   async close(): Promise<void> {
-    if (this.#epoch === epochInitial) return;
-    const ready = this.#cluster.readyConnection(this.nodeId, "fetch");
-    if (ready === null) return;
-    await this.#requests.run(() => this.#acknowledge(this.#pending, epochFinal, closeMsMax)).catch(() => {});
+    // A worker's first fetch may be acquiring records, and a closed connection would count as their delivery.
+    if (this.#epoch === epochInitial && !this.#isWorker) return;
+    if (this.#cluster.readyConnection(this.nodeId, "fetch") === null) return this.#reset();
+    await this.#requests.run(async () => {
+      await this.#besideFetch.settled();
+      if (this.#epoch === epochInitial) return;
+      // A failure is reported with the acknowledgements, and the session ends with its connection.
+      await this.#acknowledge(this.#pending, epochFinal, { timeoutMs: closeMsMax }).catch(() => {});
+    });
   }
 
-  async #fetch(wanted: ReadonlyMap<string, SharePartition>): Promise<ShareFetchAnswer> {
+  async #fetch(wanted: ReadonlyMap<string, SharePartition>, ask: ShareAsk): Promise<ShareFetchAnswer> {
     const isNew = this.#epoch === epochInitial;
     if (isNew) this.#dropAcknowledgements("SHARE_SESSION_NOT_FOUND");
     const { entries, topics } = this.#topics([...wanted.values()], isNew);
     const forgotten = [...this.#known].filter(([key]) => !wanted.has(key)).map(([, known]) => known);
-    const { acquireMode, fetchBytesMax, fetchBytesMin, fetchWaitMsMax, groupId, pollRecordsMax } = this.#options;
+    const { fetchBytesMax, fetchBytesMin, groupId } = this.#options;
     const body = {
       groupId,
       memberId: this.#memberId,
       shareSessionEpoch: this.#epoch,
-      shareAcquireMode: acquireMode,
-      maxWaitMs: fetchWaitMsMax,
+      shareAcquireMode: ask.acquireMode,
+      isWorker: ask.isWorker,
+      setsAside: ask.setsAside,
+      maxWaitMs: ask.waitMsMax,
       minBytes: fetchBytesMin,
       maxBytes: fetchBytesMax,
-      maxRecords: pollRecordsMax,
-      batchSize: pollRecordsMax,
+      maxRecords: ask.recordCountMax,
+      batchSize: ask.recordCountMax,
       topics,
       forgottenTopicsData: byTopic(forgotten).map(([topicId, list]) => ({
         topicId,
         partitions: list.map(({ partition }) => partition),
       })),
     };
-    const timeoutMs = this.#cluster.context.options.requestTimeoutMs + fetchWaitMsMax;
+    const timeoutMs = this.#cluster.context.options.requestTimeoutMs + ask.waitMsMax;
     try {
       const answer = await this.#cluster.request(this.nodeId, ApiKey.ShareFetch, body, { lane: "fetch", timeoutMs });
       const { errorCode, errorMessage, responses } = answer.body;
       if (errorCode !== ErrorCode.NONE) throw errorFromCode(errorCode, `share fetch from ${this.nodeId}`, errorMessage);
       this.#advance(wanted);
+      this.knowsWorkers = answer.body.deliveryCountMax > 0;
       this.#notify(entries, (topicId, partition) => {
         const found = responses.find((topic) => topic.topicId === topicId);
         return found?.partitions.find((one) => one.partitionIndex === partition)?.acknowledgeErrorCode ?? 0;
@@ -178,17 +236,18 @@ export class ShareNode {
     }
   }
 
-  #acknowledge(pending: Map<string, Pending>, epoch: number, timeoutMs?: number): Promise<void> {
+  #acknowledge(pending: Map<string, Pending>, epoch: number, how: Sending = {}): Promise<void> {
+    // An earlier request may have taken them all.
+    if (pending.size === 0 && epoch !== epochFinal) return Promise.resolve();
     const entries = [...pending.values()];
     pending.clear();
-    return this.#sendAcknowledgements(entries, epoch, false, timeoutMs);
+    return this.#sendAcknowledgements(entries, epoch, how);
   }
 
   async #sendAcknowledgements(
     list: readonly Pending[],
     epoch: number,
-    isRenewAck: boolean,
-    timeoutMs?: number,
+    { isBesideFetch = false, isGivingBack = false, isRenewAck = false, timeoutMs }: Sending,
   ): Promise<void> {
     const taken = list.map(({ acks, isUnreported, where }) => ({ where, isUnreported, ...acks.take() }));
     const entries = taken.map(({ isUnreported, offsets, where }): Acked => ({ ...where, offsets, isUnreported }));
@@ -206,25 +265,27 @@ export class ShareNode {
       shareSessionEpoch: epoch,
       topics,
       ...(isRenewAck ? { isRenewAck } : {}),
+      isBesideFetch,
+      isGivingBack,
     };
     try {
       if (epoch === epochInitial) throw errorFromCode(ErrorCode.SHARE_SESSION_NOT_FOUND, "acknowledgement");
       const answer = await this.#cluster.request(this.nodeId, ApiKey.ShareAcknowledge, body, {
-        lane: "fetch",
+        lane: isBesideFetch ? "main" : "fetch",
         timeoutMs,
       });
       const { errorCode, errorMessage, responses } = answer.body;
       if (errorCode !== ErrorCode.NONE)
         throw errorFromCode(errorCode, `acknowledgement to ${this.nodeId}`, errorMessage);
       if (epoch === epochFinal) this.#reset();
-      else this.#advance(this.#known);
+      else if (!isBesideFetch) this.#advance(this.#known);
       const refusal = this.#notify(entries, (topicId, partition) => {
         const found = responses.find((topic) => topic.topicId === topicId);
         return found?.partitions.find((one) => one.partitionIndex === partition)?.errorCode ?? 0;
       });
       if (refusal !== null) throw refusal;
     } catch (error) {
-      if (!(error instanceof AcknowledgementRefused)) this.#onFailure(entries, error);
+      if (!(error instanceof AcknowledgementRefused)) this.#onFailure(entries, error, isBesideFetch);
       throw error instanceof AcknowledgementRefused ? error.refusal : error;
     }
   }
@@ -268,10 +329,10 @@ export class ShareNode {
    * Call this when the session is lost, or when it is unknown whether the request was carried out. Reports the error for the request's acknowledgements, and
    * makes the next request start a new session.
    */
-  #onFailure(entries: readonly Acked[], error: unknown): void {
+  #onFailure(entries: readonly Acked[], error: unknown, isBesideFetch = false): void {
     if (!(error instanceof KafkaError)) return;
     // If the broker is too old for renewals, no request was sent, so the session is intact.
-    if (error.code !== "UNSUPPORTED_VERSION") this.#reset();
+    if (error.code !== "UNSUPPORTED_VERSION" && !isBesideFetch) this.#reset();
     for (const { isUnreported, offsets, partition, topic } of entries)
       if (offsets.length > 0 && !isUnreported) this.#report({ topic, partition, offsets, error });
   }

@@ -2,6 +2,7 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { VirtualTime } from "@blumfeld/host/simulated";
 import { expect, test } from "vitest";
+import { JobPace } from "./job-pace.ts";
 import { ShareRunner, type ShareRunOptions } from "./share-run.ts";
 
 function runOneAtATime(options: Partial<ShareRunOptions> = {}) {
@@ -17,6 +18,13 @@ function runOneAtATime(options: Partial<ShareRunOptions> = {}) {
         arrive = resolve;
       }),
     isHeld: ({ offset }: { offset: number }) => !acknowledged.has(offset),
+    suspicionOf: () => "none",
+    giveBack(messages: readonly { offset: number }[] = []) {
+      for (const { offset } of messages) acknowledged.set(offset, "given back");
+    },
+    limits: { deliveryCountMax: 5, hasDeadLetters: false },
+    pace: new JobPace(),
+    nowMs: () => 0,
     sleep: () => new Promise<void>((resolve) => sleepers.push(resolve)),
     after: (delayMs: number, callback: () => void) => time.after(delayMs, callback),
     handlerMsMax: 300_000,
@@ -26,12 +34,18 @@ function runOneAtATime(options: Partial<ShareRunOptions> = {}) {
       started.push(offset);
       call = { resolve, reject };
     });
-  const runner = new ShareRunner({ eachMessage, onError: () => "retry", ...options }, 1, source as never);
+  const runner = new ShareRunner(
+    { eachMessage, onError: () => "retry", ...options },
+    1,
+    null,
+    source as never,
+    source as never,
+  );
   const ended = runner.run();
-  function deliver(offset: number): Promise<void> {
+  function deliver(offset: number, deliveryCount = 1): Promise<void> {
     const accept = () => acknowledged.set(offset, "accepted");
     const release = () => acknowledged.set(offset, "released");
-    return nextTurn(arrive({ offset, deliveryCount: 1, accept, release }));
+    return nextTurn(arrive({ offset, deliveryCount, accept, release }));
   }
   const succeed = () => nextTurn(call.resolve());
   const fail = () => nextTurn(call.reject(new Error("bad order")));
@@ -69,13 +83,12 @@ test("two retries that are due together run one after the other", async () => {
   expect(started).toEqual([0, 1, 0, 1]);
 });
 
-test("a stop neither handles nor releases a waiting message", async () => {
+test("a stop gives a waiting message back at once, and does not handle it", async () => {
   const { acknowledged, ended, runner, started, succeed } = await withArrivalDuringRetry();
   await nextTurn(runner.stop());
-  expect(runner.interrupted).toMatchObject([{ offset: 1 }]);
+  expect([...acknowledged]).toEqual([[1, "given back"]]);
   await Promise.all([succeed(), ended]);
-  expect([...acknowledged]).toEqual([[0, "accepted"]]);
-  expect(runner.interrupted).toHaveLength(1);
+  expect(acknowledged.get(0)).toBe("accepted");
   expect(started).toEqual([0, 0]);
 });
 
@@ -87,26 +100,30 @@ test("a waiting message whose lock is lost is left to another member", async () 
 });
 
 test.each([
-  ["skip", undefined, "accepted"],
-  ["stop", undefined, "released"],
-  ["stop", { deadLetter: "dead" }, undefined],
-] as const)("after %s with the option retry %j, a failed message is %s", async (decision, retry, state) => {
-  const { acknowledged, deliver, ended, fail } = runOneAtATime({ onError: () => decision, retry });
-  void Promise.allSettled([ended]);
-  await deliver(0).then(fail);
-  expect(acknowledged.get(0)).toBe(state);
-});
+  ["skip", undefined, 1, "accepted"],
+  ["stop", undefined, 4, "released"],
+  ["stop", undefined, 5, "given back"],
+  ["stop", { deadLetter: "dead" }, 1, "given back"],
+] as const)(
+  "after %s with the option retry %j, a message of delivery %i is %s",
+  async (decision, retry, count, state) => {
+    const { acknowledged, deliver, ended, fail } = runOneAtATime({ onError: () => decision, retry });
+    void Promise.allSettled([ended]);
+    await deliver(0, count).then(fail);
+    expect(acknowledged.get(0)).toBe(state);
+  },
+);
 
 test.each(["returns", "throws"])("a handler that %s because of its signal uses up no delivery", async (how) => {
   const { acknowledged, deliver, ended, runner } = runOneAtATime({
     onError: () => "stop",
     eachMessage(_message, { signal }) {
-      runner.stop();
+      runner.fail(new Error("another job has failed"));
       if (how === "throws") signal.throwIfAborted();
     },
   });
   await Promise.allSettled([ended, deliver(0)]);
-  expect([acknowledged.size, runner.interrupted.length]).toEqual([0, 1]);
+  expect([...acknowledged]).toEqual([[0, "given back"]]);
 });
 
 test.each(["eachMessage", "onError"])("what %s has decided about its message stands", async (callback) => {

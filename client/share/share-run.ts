@@ -1,7 +1,10 @@
-// `run` of a share consumer: handlers, retries and dead letters, with the same interface as for a consumer in a group. Accepts each message when its handler is
-// done. Share groups do not keep the order of messages, so one whose handler takes long or that waits for a retry delays no other.
+// `run` of a share consumer: handlers, retries and dead letters, with the same meaning as for a consumer in a group.
+// Share groups keep no order, so a message whose handler takes long or that waits for a retry delays no other.
+import { mebibyte } from "@blumfeld/core/base";
 import type { ClientFacts } from "../base/client-facts.ts";
+import { clientError } from "../base/errors.ts";
 import {
+  checkHandlers,
   type FailureDecision,
   HandlerContext,
   HandlerRun,
@@ -11,6 +14,7 @@ import {
 } from "../handlers/handler-run.ts";
 import type { FailedMessages } from "../retry/failed-messages.ts";
 import type { ShareRetryOptions } from "../retry/options.ts";
+import type { JobSupply } from "./job-supply.ts";
 import type { ShareMessage } from "./share-message.ts";
 
 /** The options of `run` for a share consumer. */
@@ -19,84 +23,92 @@ export interface ShareRunOptions {
   readonly eachMessage: (message: ShareMessage, context: RunContext) => unknown;
   /** The number of handlers that may run at a time. Default 1. */
   readonly concurrency?: number;
-  /** When the signal aborts, the run ends as soon as the running handlers are done. The next read, `commit` or `close` releases the other messages. */
+  /** When the signal aborts, the run ends as soon as the running handlers are done. It gives the other messages back. */
   readonly signal?: AbortSignal;
-  /** Decides what to do when the handler fails. Default: "stop", which releases the message and ends the run with the error. "skip" accepts the message. */
+  /**
+   * Decides what to do when the handler fails. Default: "stop", which ends the run with the error, and leaves the message
+   * in the queue. "skip" accepts the message. `attempts` includes the earlier deliveries.
+   */
   readonly onError?: (
     error: unknown,
     message: ShareMessage,
     attempts: number,
   ) => FailureDecision | Promise<FailureDecision>;
   /**
-   * Retries failed messages, then sends them to a dead-letter topic. If `retry` names no such topic, the message is rejected. The brokers may then write it to
-   * the dead-letter topic in the group's configuration.
+   * Retries failed messages, then sends them to a dead-letter topic. Without such a topic, `onError` decides after the
+   * last attempt. Without that too, a group with a dead-letter topic in its settings has the message rejected.
    */
   readonly retry?: ShareRetryOptions;
 }
 
-/** Returns the options with another `onError`, which retries failed messages as the option `retry` says. */
-export function withRetries(options: ShareRunOptions, failed: FailedMessages): ShareRunOptions {
-  return {
-    ...options,
-    onError: async (error, message, attempts) => {
-      const fate = await failed.fateOf(message, error, attempts);
-      if (fate === "done") return "skip";
-      if (fate !== "exhausted") return fate;
-      if (options.onError !== undefined) return options.onError(error, message, attempts);
-      message.reject();
-      return "skip";
-    },
-  };
+/** Refuses what the types forbid, for programs in JavaScript. */
+export function checkShareRunOptions(options: ShareRunOptions): void {
+  checkHandlers({ eachMessage: options.eachMessage ?? "undefined", onError: options.onError });
+  const name = ["database", "transaction"].find((one) => Reflect.get(options, one) !== undefined);
+  if (name !== undefined)
+    throw clientError("CLIENT_INVALID_OPTION", `the option ${name} of run needs a Consumer instead of a ShareConsumer`);
 }
 
-export interface ShareRunSource extends RunHost {
-  next(signal: AbortSignal): Promise<ShareMessage | null>;
-  /** Whether this member still has the message and has not acknowledged it. */
-  isHeld(message: ShareMessage): boolean;
+export interface ShareRunHost extends RunHost {
   sleep(delayMs: number, signal: AbortSignal): Promise<void>;
+  nowMs(): number;
   readonly client: ClientFacts;
 }
 
-/** The number of messages that are being handled or wait for a retry is at most this many times `concurrency`. */
-const delayedPerHandlerMax = 64;
+export type Jobs = Pick<JobSupply, "clear" | "giveBack" | "isHeld" | "limits" | "next" | "pace" | "suspicionOf">;
+
+/** No job is acquired while those that wait for a retry keep this much in memory. Each keeps its whole response. */
+const waitingBytesMax = 256 * mebibyte;
 
 class ShareCall extends HandlerContext implements RunningCall {
-  readonly #message: ShareMessage;
+  readonly message: ShareMessage;
   readonly client: ClientFacts;
 
   constructor(message: ShareMessage, client: ClientFacts) {
     super();
-    this.#message = message;
+    this.message = message;
     this.client = client;
   }
 
   get place(): RunningCall["place"] {
-    const { offset, partition, topic } = this.#message;
+    const { offset, partition, topic } = this.message;
     return { topic, partition, offset };
   }
 }
 
 export class ShareRunner extends HandlerRun<ShareCall> {
-  /**
-   * The messages that the end of the run has interrupted. They are not released here: that counts as a failed delivery,
-   * so the brokers would drop a message after a few restarts. Closing the consumer returns them without counting.
-   */
-  readonly interrupted: ShareMessage[] = [];
   readonly #options: ShareRunOptions;
-  readonly #source: ShareRunSource;
+  readonly #failed: FailedMessages | null;
+  readonly #jobs: Jobs;
+  readonly #host: ShareRunHost;
   readonly #ending = new AbortController();
   /** The messages that are being handled or wait for a retry. */
   readonly #inHand = new Set<ShareMessage>();
+  /** The messages that the end of the run has interrupted. They return to the group when the run is over. */
+  readonly #interrupted: ShareMessage[] = [];
+  /** For each block of memory, how many waiting messages lie in it. */
+  readonly #waitingCounts = new Map<ArrayBufferLike, number>();
+  #waitingBytes = 0;
+  /** Whether a suspect runs, or waits until it can run alone. */
+  #isIsolating = false;
 
-  constructor(options: ShareRunOptions, concurrency: number, source: ShareRunSource) {
-    super(concurrency, options.signal, source);
+  constructor(
+    options: ShareRunOptions,
+    concurrency: number,
+    failed: FailedMessages | null,
+    jobs: Jobs,
+    host: ShareRunHost,
+  ) {
+    super(concurrency, options.signal, host);
     this.#options = options;
-    this.#source = source;
+    this.#failed = failed;
+    this.#jobs = jobs;
+    this.#host = host;
   }
 
   protected override onStop(): void {
     this.#ending.abort();
-    for (const call of [...this.running]) call.abort(this.#ending.signal.reason);
+    this.#jobs.giveBack();
   }
 
   protected override isDrained(): boolean {
@@ -105,17 +117,28 @@ export class ShareRunner extends HandlerRun<ShareCall> {
 
   /** The messages that need their locks. Interrupted ones do too, because an expired lock counts as a failed delivery. */
   get unfinished(): ShareMessage[] {
-    return [...this.#inHand, ...this.interrupted];
+    return [...this.#inHand, ...this.#interrupted];
+  }
+
+  /** Call this when messages have lost their locks, so that their handlers can give up. */
+  onLost(lost: ReadonlySet<ShareMessage>): void {
+    for (const call of [...this.running])
+      if (lost.has(call.message)) call.abort(new Error("the message has lost its lock, so another member may have it"));
+  }
+
+  get #freeCount(): number {
+    return this.#isIsolating ? 0 : this.concurrency - this.running.length;
   }
 
   protected override async takeAll(): Promise<void> {
     const { signal } = this.#ending;
+    const freeCount = (): number => this.#freeCount;
     while (!this.isStopping) {
-      if (this.running.length >= this.concurrency || this.#inHand.size >= this.concurrency * delayedPerHandlerMax) {
+      if (this.#freeCount === 0 || this.#waitingBytes >= waitingBytesMax) {
         await this.changed();
         continue;
       }
-      const message = await this.#source.next(signal).catch((error: unknown) => {
+      const message = await this.#jobs.next(this.concurrency, freeCount, signal).catch((error: unknown) => {
         if (signal.aborted) return null;
         throw error;
       });
@@ -126,47 +149,113 @@ export class ShareRunner extends HandlerRun<ShareCall> {
   }
 
   async #work(message: ShareMessage): Promise<void> {
+    const suspicion = this.#jobs.suspicionOf(message);
+    const isSetAside = suspicion === "culprit" && this.#options.retry?.deadLetter !== undefined;
     try {
-      for (let calls = 1; ; calls++) {
+      if (isSetAside) await this.#setAside(message);
+      for (let calls = 1; this.#jobs.isHeld(message); calls++) {
         // Nothing may be awaited between this check and the call, or a retry and a new message could both pass it.
-        while (!this.isStopping && this.running.length >= this.concurrency) await this.changed();
-        if (this.isStopping || !this.#source.isHeld(message)) break;
-        const delayMs = await this.#call(message, message.deliveryCount - 1 + calls);
+        while (!this.isStopping && this.#freeCount === 0) await this.changed();
+        if (this.isStopping || !this.#jobs.isHeld(message)) break;
+        const delayMs = await (suspicion === "none" ? this.#call(message, calls) : this.#callAlone(message, calls));
         if (delayMs === null) break;
-        // The sleep only rejects when the run ends.
-        await this.#source.sleep(delayMs, this.#ending.signal).catch(() => {});
+        await this.#wait(message, delayMs);
       }
     } catch (error) {
       this.fail(error);
     }
-    if (this.#source.isHeld(message)) this.interrupted.push(message);
+    if (this.#jobs.isHeld(message)) this.#jobs.giveBack([message]);
+    if (this.#jobs.isHeld(message)) this.#interrupted.push(message);
     this.#inHand.delete(message);
     this.notify();
   }
 
+  /** Keeps a job that has crashed its workers, because the broker would give it up after one more crash. */
+  async #setAside(message: ShareMessage): Promise<void> {
+    const count = message.deliveryCount - 1;
+    const error = new Error(
+      `the job was delivered ${count} times, and its worker has crashed or frozen while it ran alone`,
+    );
+    while (!this.isStopping && this.#jobs.isHeld(message)) {
+      const fate = await this.#failed!.setAside(message, error, count);
+      if (typeof fate === "object") await this.#wait(message, fate.retryAfterMs);
+      else if (fate !== "done") return;
+      else if (this.#jobs.isHeld(message)) message.accept();
+    }
+  }
+
+  async #wait(message: ShareMessage, delayMs: number): Promise<void> {
+    this.#countWaiting(message, 1);
+    // The sleep only rejects when the run ends.
+    await this.#host.sleep(delayMs, this.#ending.signal).catch(() => {});
+    this.#countWaiting(message, -1);
+    this.notify();
+  }
+
+  #countWaiting(message: ShareMessage, change: 1 | -1): void {
+    const memory = (message.value ?? message.key)?.buffer;
+    if (memory === undefined) return;
+    const before = this.#waitingCounts.get(memory) ?? 0;
+    if (before + change === 0) this.#waitingCounts.delete(memory);
+    else this.#waitingCounts.set(memory, before + change);
+    if (before === 0 || before + change === 0) this.#waitingBytes += change * memory.byteLength;
+  }
+
+  /** If the process crashes during this call, no other job is repeated or suspected for that. */
+  async #callAlone(message: ShareMessage, calls: number): Promise<number | null> {
+    this.#isIsolating = true;
+    try {
+      await this.waitForHandlers(() => this.running.length === 0 || this.isStopping);
+      if (!this.isStopping) await this.#jobs.clear();
+      return this.isStopping || !this.#jobs.isHeld(message) ? null : await this.#call(message, calls);
+    } finally {
+      this.#isIsolating = false;
+      this.notify();
+    }
+  }
+
   /** Calls the handler once. If it has to be called again for this message, resolves with the number of milliseconds until then; otherwise with null. */
-  readonly #call = this.scope.mark(async (message: ShareMessage, attempts: number): Promise<number | null> => {
-    const { eachMessage, onError, retry } = this.#options;
-    const call = new ShareCall(message, this.#source.client);
+  readonly #call = this.scope.mark(async (message: ShareMessage, calls: number): Promise<number | null> => {
+    const jobs = this.#jobs;
+    const call = new ShareCall(message, this.#host.client);
+    const beganMs = this.#host.nowMs();
     this.running.push(call);
     try {
-      await eachMessage(message, call);
-      if (!call.mayHaveGivenUp && this.#source.isHeld(message)) message.accept();
+      await this.#options.eachMessage(message, call);
+      if (!call.mayHaveGivenUp && jobs.isHeld(message)) message.accept();
       return null;
     } catch (error) {
-      // This consumer does not hold the message any more: another member may have it by now, or the handler has acknowledged it itself.
-      if (!this.#source.isHeld(message)) return null;
-      // With a dead-letter topic, a bad message does not stop the run. A wrong configuration does.
-      const mayBeAtFault = !call.mayHaveGivenUp && retry?.deadLetter === undefined;
-      const outcome = await this.decide(() => onError?.(error, message, attempts), error, attempts);
+      // Another member may have the message by now, the handler may have acknowledged it, or the run has failed.
+      if (!jobs.isHeld(message) || call.isAborted) return null;
+      const outcome = await this.decide(() => this.#ask(error, message, calls), error, calls);
       if (typeof outcome === "object") return outcome.retryAfterMs;
-      if (!this.#source.isHeld(message)) return null;
+      if (!jobs.isHeld(message)) return null;
       if (outcome === "skip") message.accept();
-      else if (mayBeAtFault) message.release();
+      else if (this.#mayRelease(message)) message.release();
       return null;
     } finally {
+      jobs.pace.onJob(this.#host.nowMs() - beganMs);
       this.onCallEnded(call);
       this.notify();
     }
   });
+
+  #ask(error: unknown, message: ShareMessage, calls: number): unknown {
+    const { onError } = this.#options;
+    const askProgram = (): FailureDecision | Promise<FailureDecision> => {
+      if (onError !== undefined) return onError(error, message, message.deliveryCount - 1 + calls);
+      if (this.#failed === null || !this.#jobs.limits.hasDeadLetters) return "stop";
+      if (this.#jobs.isHeld(message)) message.reject();
+      return "skip";
+    };
+    // Earlier deliveries are no attempts, because another job may have ended them.
+    return this.#failed === null ? askProgram() : this.#failed.decide(message, error, calls, askProgram);
+  }
+
+  /** Whether a message that has ended the run counts as delivered. That must never make the broker drop it. */
+  #mayRelease({ deliveryCount }: ShareMessage): boolean {
+    const { deliveryCountMax, hasDeadLetters } = this.#jobs.limits;
+    // With a dead-letter topic, a bad message does not stop the run. A wrong configuration does.
+    return this.#options.retry?.deadLetter === undefined && (hasDeadLetters || deliveryCount < deliveryCountMax);
+  }
 }

@@ -21,10 +21,15 @@ export async function checkShareLosses(admin: Admin, states: readonly LogDirStat
     if (losses.length === 0) continue;
     const byPartition = groupBy(losses, ({ partition }) => partition);
     const count = sum([...byPartition.values()], (same) => Math.max(...same.map(({ lostCount }) => Number(lostCount))));
+    const givenUp = losses.flatMap(({ givenUpOffsets, partition }) =>
+      givenUpOffsets.length === 0 ? [] : `${partition} at ${givenUpOffsets.join(", ")}`,
+    );
+    const offsets =
+      givenUp.length === 0 ? "" : `; the latest offsets that it has given up are in ${givenUp.join(" and in ")}`;
     findings.push(
       warning(
         "share groups",
-        `the share group ${groupId} has lost about ${count} of the messages in ${someOf([...byPartition.keys()])}: they were deleted before it had processed them, or reached share.delivery.count.limit`,
+        `the share group ${groupId} has lost about ${count} of the messages in ${someOf([...byPartition.keys()])}: they were deleted before it had processed them, or reached share.delivery.count.limit${offsets}`,
         "send them again, and raise the topic's retention or add members; if the broker's log names the limit, give the group a dead-letter topic",
       ),
     );
@@ -42,6 +47,7 @@ async function lossesInOffsets(admin: Admin, groupId: string): Promise<Loss[]> {
         groupId,
         partition: `${topicName}-${partitionIndex}`,
         lostCount,
+        givenUpOffsets: [],
       })),
     )
     .filter(({ lostCount }) => lostCount > 0);

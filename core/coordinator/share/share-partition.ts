@@ -8,6 +8,9 @@
 // archiving     → archived      its dead letter is written
 // acquired      → available     released, its lock expired, or its member left
 //
+// A worker is a member that asks for more than Kafka does: its crash counts as a delivery, it gets the records that may
+// have caused one alone, and finished records do not count towards its limit of records in flight.
+//
 // While the next state is being persisted, no other member can acquire the records, so that none is finished twice.
 
 import { ErrorCode } from "../../protocol/index.ts";
@@ -65,6 +68,7 @@ interface Change {
   readonly deliveryCount: number;
   readonly isRejected?: boolean;
   readonly isExhausted?: boolean;
+  readonly wasLost?: boolean;
 }
 
 interface Pending {
@@ -83,7 +87,16 @@ export interface AcquireInput {
   readonly recordCountMax: number;
   readonly batchRecordCount: number;
   readonly isStrict: boolean;
+  readonly isWorker?: boolean;
+  /** Whether the response has records already, beside which no suspect may be delivered. */
+  readonly hasOthers?: boolean;
 }
+
+/** The values of the field `suspicion` in the response to a worker. */
+export const suspicions = { none: 0, suspect: 1, culprit: 2 } as const;
+
+/** A worker's finished records cost memory only where their states differ, so the runs have a limit of their own. */
+const runsPerLockMax = 4;
 
 const { available, acquired, acknowledged, archived, archiving } = deliveryStates;
 
@@ -139,8 +152,22 @@ export class SharePartition {
    * Whether members may acquire records now. Records in the state Available can always be acquired. New records from the log can be acquired only while fewer
    * than the maximum are in flight.
    */
-  canAcquire(limits: SharePartitionLimits): boolean {
-    return this.runs.end - this.runs.start < limits.recordLockCountMax || this.runs.availableCount > 0;
+  canAcquire(limits: SharePartitionLimits, isWorker = false): boolean {
+    return this.roomOf(limits, isWorker) > 0 || this.runs.availableCount > 0;
+  }
+
+  /** In Kafka, one record that waits for its retry stops the partition as soon as the limit is used up behind it. */
+  private roomOf({ recordLockCountMax }: SharePartitionLimits, isWorker: boolean): number {
+    const { end, finishedCount, runCount, start } = this.runs;
+    const isCounted = !isWorker || runCount >= runsPerLockMax * recordLockCountMax;
+    return recordLockCountMax - (end - start) + (isCounted ? 0 : finishedCount);
+  }
+
+  /** What a worker has to know about the record at this offset, which it has just acquired. */
+  suspicionOf(offset: number, limits: SharePartitionLimits): number {
+    const [run] = this.runs.overlapping({ first: offset, last: offset });
+    if (run === undefined || !run.wasLost || run.deliveryCount < isolatedFrom(limits)) return suspicions.none;
+    return isCulprit(run, limits) ? suspicions.culprit : suspicions.suspect;
   }
 
   /**
@@ -159,6 +186,11 @@ export class SharePartition {
       if (count >= recordCountMax) break;
       if (run.state !== available) continue;
       const first = Math.max(run.first, batches[0]!.first);
+      if (ask.isWorker === true && run.wasLost && run.deliveryCount + 1 >= isolatedFrom(limits)) {
+        if (count > 0 || ask.hasOthers === true) continue;
+        spans.push({ first, last: first });
+        break;
+      }
       let last = Math.min(run.last, lastBatch.last);
       const strictLast = first + (recordCountMax - count) - 1;
       if (last > strictLast) last = isStrict ? strictLast : Math.min(last, batchEndOf(batches, strictLast));
@@ -189,14 +221,10 @@ export class SharePartition {
   }
 
   /** Makes further records available for delivery, within the limit for records in flight. */
-  private extend(
-    batches: readonly OffsetSpan[],
-    ask: { readonly recordCountMax: number; readonly isStrict: boolean },
-    limits: SharePartitionLimits,
-  ): void {
-    const { end, start } = this.runs;
+  private extend(batches: readonly OffsetSpan[], ask: AcquireInput, limits: SharePartitionLimits): void {
+    const { end } = this.runs;
     const last = batches[batches.length - 1]!.last;
-    const room = limits.recordLockCountMax - (end - start);
+    const room = this.roomOf(limits, ask.isWorker === true);
     if (last < end || room <= 0) return;
     // At least one record is made available, even if the member asked for none.
     const newMax = Math.max(1, Math.min(room, ask.recordCountMax));
@@ -209,13 +237,14 @@ export class SharePartition {
 
   /**
    * Handles a member's acknowledgements: renews locks, and returns the other changes, which the caller must persist. `batches` must be in ascending order. If
-   * one of them is refused, nothing changes.
+   * one of them is refused, nothing changes. With `isGivingBack`, a release does not count as a delivery.
    */
   acknowledge(
     memberId: string,
     batches: readonly AcknowledgementBatch[],
     limits: SharePartitionLimits,
     nowMs: number,
+    isGivingBack = false,
   ): { readonly errorCode: number } | { readonly errorCode: 0; readonly transition: ShareTransition | null } {
     for (const batch of batches) {
       const problem = this.problemOf(memberId, batch);
@@ -229,6 +258,7 @@ export class SharePartition {
         if (last < this.startOffset) continue;
         const span = { first: Math.max(first, this.startOffset), last };
         if (type === acknowledgeTypes.renew) renewed.push(span);
+        else if (type === acknowledgeTypes.release && isGivingBack) changes.push({ ...span, change: givenBack });
         else changes.push({ ...span, change: (run) => changeFor(type, run.deliveryCount, limits) });
       }
     }
@@ -251,9 +281,20 @@ export class SharePartition {
   /** Releases the records of a member that leaves. It may not have seen them, so this delivery does not count. */
   releaseMember(memberId: string): ShareTransition | null {
     if (this.runs.heldCount(memberId) === 0) return null;
+    return this.release((run) => run.memberId === memberId, givenBack);
+  }
+
+  /** Releases the records of a worker whose connection has ended without a word. Any of them may have caused that. */
+  releaseCrashed(memberId: string, limits: SharePartitionLimits, setsAside = false): ShareTransition | null {
+    if (this.runs.heldCount(memberId) === 0) return null;
     return this.release(
       (run) => run.memberId === memberId,
-      ({ deliveryCount }) => ({ state: available, deliveryCount: Math.max(0, deliveryCount - 1) }),
+      (run) => {
+        // Only a record that has run alone is given up for a crash. One that was being set aside has not run.
+        const hasRunAlone = run.wasLost && !(setsAside && isCulprit(run, limits));
+        const isSpared = !hasRunAlone && run.deliveryCount >= limits.deliveryCountMax;
+        return isSpared ? { ...givenBack(run), wasLost: true } : lost(run, limits);
+      },
     );
   }
 
@@ -262,7 +303,7 @@ export class SharePartition {
     if (this.lockFromMs > nowMs) return null;
     const transition = this.release(
       (run) => run.lockUntilMs <= nowMs,
-      ({ deliveryCount }) => changeFor(acknowledgeTypes.release, deliveryCount, limits),
+      (run) => lost(run, limits),
     );
     // After a lock has expired, all records are searched for the lock that expires next. This costs little, because expired locks are rare. A queue of locks
     // would cost more, because most locks are released long before they expire.
@@ -369,8 +410,8 @@ export class SharePartition {
   confirm(transition: ShareTransition): void {
     this.runs.update(spansOf(transition), (run) => {
       if (run.pending?.transition !== transition) return;
-      const { state, deliveryCount } = run.pending.change;
-      Object.assign(run, { state, deliveryCount, memberId: null, lockUntilMs: 0, pending: null });
+      const { state, deliveryCount, wasLost = false } = run.pending.change;
+      Object.assign(run, { state, deliveryCount, wasLost, memberId: null, lockUntilMs: 0, pending: null });
     });
     this.runs.dropFinished();
   }
@@ -387,6 +428,28 @@ export class SharePartition {
 
 function spansOf({ batches }: ShareTransition): OffsetSpan[] {
   return batches.map(({ firstOffset, lastOffset }) => ({ first: firstOffset, last: lastOffset }));
+}
+
+/**
+ * The first delivery in which a record of a crashed worker comes alone. One crash, as from a machine that was switched
+ * off, should not make a busy worker do all its jobs one after the other.
+ */
+function isolatedFrom({ deliveryCountMax }: SharePartitionLimits): number {
+  return deliveryCountMax >= 5 ? 3 : 2;
+}
+
+/** Whether a suspect has been delivered alone before, and this delivery is its last. */
+function isCulprit({ deliveryCount }: Run, limits: SharePartitionLimits): boolean {
+  return deliveryCount >= limits.deliveryCountMax && deliveryCount > isolatedFrom(limits);
+}
+
+function givenBack({ deliveryCount, wasLost }: Run): Change {
+  return { state: available, deliveryCount: Math.max(0, deliveryCount - 1), wasLost };
+}
+
+function lost({ deliveryCount }: Run, limits: SharePartitionLimits): Change {
+  const change = changeFor(acknowledgeTypes.release, deliveryCount, limits);
+  return { ...change, wasLost: change.state === available };
 }
 
 function changeFor(type: number, deliveryCount: number, limits: SharePartitionLimits): Change {

@@ -17,6 +17,8 @@ export interface ShareRun<Pending> {
   /** The member that has acquired the records; null if they are not acquired. */
   memberId: string | null;
   lockUntilMs: number;
+  /** Whether a member has crashed or frozen while it had these records. It is not persisted: the next crash shows it again. */
+  wasLost: boolean;
   /** The change of these records' state that is being persisted; null if there is none. The records get their new state when the change is persisted. */
   pending: Pending | null;
 }
@@ -101,7 +103,8 @@ export class ShareRuns<Pending> {
 
   append(last: number, state: number, deliveryCount: number): void {
     if (last < this.endOffset) return;
-    const run = { first: this.endOffset, last, state, deliveryCount, memberId: null, lockUntilMs: 0, pending: null };
+    const unheld = { memberId: null, lockUntilMs: 0, wasLost: false, pending: null };
+    const run = { first: this.endOffset, last, state, deliveryCount, ...unheld };
     this.count(run, 1);
     pushJoined(this.list, run);
     this.endOffset = last + 1;
@@ -236,6 +239,7 @@ function pushJoined<Pending>(runs: ShareRun<Pending>[], run: ShareRun<Pending>):
     last.state === run.state &&
     last.deliveryCount === run.deliveryCount &&
     last.memberId === run.memberId &&
+    last.wasLost === run.wasLost &&
     last.lockUntilMs === run.lockUntilMs;
   if (isSame) last.last = run.last;
   else runs.push(run);

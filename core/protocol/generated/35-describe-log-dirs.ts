@@ -342,6 +342,7 @@ export interface DescribeLogDirsResponseShareLoss {
   groupId: string; // 4+
   partition: string; // 4+
   lostCount: bigint; // 4+
+  givenUpOffsets: bigint[]; // 4+, tag 10100, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
@@ -349,6 +350,7 @@ export interface DescribeLogDirsResponseShareLossInit {
   readonly groupId?: string;
   readonly partition?: string;
   readonly lostCount?: bigint | number;
+  readonly givenUpOffsets?: readonly (bigint | number)[];
 }
 
 /** Part of DescribeLogDirsResponse. */
@@ -670,8 +672,27 @@ function decodeDescribeLogDirsResponseShareLoss(reader: ByteReader, version: num
   const groupId: string = version >= 4 ? reader.compactString() : "";
   const partition: string = version >= 4 ? reader.compactString() : "";
   const lostCount: bigint = version >= 4 ? reader.int64() : 0n;
-  if (version >= 2) reader.skipTaggedFields();
-  return { groupId, partition, lostCount };
+  let givenUpOffsets: bigint[] = [];
+  if (version >= 2) {
+    let tag = -1;
+    for (let left = reader.taggedFieldCount(); left > 0; left--) {
+      tag = reader.taggedFieldTag(tag);
+      const end = reader.taggedFieldEnd();
+      switch (tag) {
+        case 10100:
+          if (!(version >= 4)) reader.position = end;
+          else {
+            givenUpOffsets = [];
+            for (let left = reader.compactArrayCount(8); left > 0; left--) givenUpOffsets.push(reader.int64());
+          }
+          break;
+        default:
+          reader.position = end;
+      }
+      reader.taggedFieldDone(end, tag);
+    }
+  }
+  return { groupId, partition, lostCount, givenUpOffsets };
 }
 
 function decodeDescribeLogDirsResponseDamageReport(reader: ByteReader, version: number): DescribeLogDirsResponseDamageReport {
@@ -976,7 +997,17 @@ function encodeDescribeLogDirsResponseShareLoss(writer: ByteWriter, message: Des
   const lostCount = message.lostCount ?? 0n;
   if (version < 4 && lostCount != 0n) throw new UnsupportedVersion("DescribeLogDirsResponse", version, "lostCount");
   if (version >= 4) writer.int64(lostCount);
-  if (version >= 2) writer.int8(0);
+  const givenUpOffsets = message.givenUpOffsets ?? [];
+  if (version >= 2) {
+    const hasGivenUpOffsets = version >= 4 && givenUpOffsets.length !== 0;
+    writer.unsignedVarint((hasGivenUpOffsets ? 1 : 0));
+    if (hasGivenUpOffsets) {
+      const begin = writer.taggedFieldBegin(10100);
+      writer.compactArrayCount(givenUpOffsets.length);
+      for (const element of givenUpOffsets) writer.int64(element);
+      writer.taggedFieldEnd(begin);
+    }
+  }
 }
 
 function encodeDescribeLogDirsResponseDamageReport(writer: ByteWriter, message: DescribeLogDirsResponseDamageReportInit, version: number): void {

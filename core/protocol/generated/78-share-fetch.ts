@@ -16,6 +16,8 @@ export interface ShareFetchRequest {
   isRenewAck: boolean; // 2+, default false
   topics: ShareFetchRequestFetchTopic[]; // 0+
   forgottenTopicsData: ShareFetchRequestForgottenTopic[]; // 0+
+  isWorker: boolean; // 1+, tag 10100, default false, ignorable
+  setsAside: boolean; // 1+, tag 10101, default false, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
@@ -32,6 +34,8 @@ export interface ShareFetchRequestInit {
   readonly isRenewAck?: boolean;
   readonly topics: readonly ShareFetchRequestFetchTopicInit[];
   readonly forgottenTopicsData: readonly ShareFetchRequestForgottenTopicInit[];
+  readonly isWorker?: boolean;
+  readonly setsAside?: boolean;
 }
 
 /** Part of ShareFetchRequest. */
@@ -100,8 +104,25 @@ export function decodeShareFetchRequest(reader: ByteReader, version: number): Sh
   for (let left = reader.compactArrayCount(18); left > 0; left--) topics.push(decodeShareFetchRequestFetchTopic(reader, version));
   const forgottenTopicsData: ShareFetchRequestForgottenTopic[] = [];
   for (let left = reader.compactArrayCount(18); left > 0; left--) forgottenTopicsData.push(decodeShareFetchRequestForgottenTopic(reader, version));
-  reader.skipTaggedFields();
-  return { groupId, memberId, shareSessionEpoch, maxWaitMs, minBytes, maxBytes, maxRecords, batchSize, shareAcquireMode, isRenewAck, topics, forgottenTopicsData };
+  let isWorker: boolean = false;
+  let setsAside: boolean = false;
+  let tag = -1;
+  for (let left = reader.taggedFieldCount(); left > 0; left--) {
+    tag = reader.taggedFieldTag(tag);
+    const end = reader.taggedFieldEnd();
+    switch (tag) {
+      case 10100:
+        isWorker = reader.bool();
+        break;
+      case 10101:
+        setsAside = reader.bool();
+        break;
+      default:
+        reader.position = end;
+    }
+    reader.taggedFieldDone(end, tag);
+  }
+  return { groupId, memberId, shareSessionEpoch, maxWaitMs, minBytes, maxBytes, maxRecords, batchSize, shareAcquireMode, isRenewAck, topics, forgottenTopicsData, isWorker, setsAside };
 }
 
 function decodeShareFetchRequestFetchTopic(reader: ByteReader, version: number): ShareFetchRequestFetchTopic {
@@ -166,7 +187,13 @@ export function encodeShareFetchRequest(writer: ByteWriter, message: ShareFetchR
   const forgottenTopicsData = message.forgottenTopicsData;
   writer.compactArrayCount(forgottenTopicsData.length);
   for (const element of forgottenTopicsData) encodeShareFetchRequestForgottenTopic(writer, element, version);
-  writer.int8(0);
+  const isWorker = message.isWorker ?? false;
+  const setsAside = message.setsAside ?? false;
+  const hasIsWorker = isWorker;
+  const hasSetsAside = setsAside;
+  writer.unsignedVarint((hasIsWorker ? 1 : 0) + (hasSetsAside ? 1 : 0));
+  if (hasIsWorker) { writer.unsignedVarint(10100); writer.unsignedVarint(1); writer.bool(isWorker); }
+  if (hasSetsAside) { writer.unsignedVarint(10101); writer.unsignedVarint(1); writer.bool(setsAside); }
 }
 
 function encodeShareFetchRequestFetchTopic(writer: ByteWriter, message: ShareFetchRequestFetchTopicInit, version: number): void {
@@ -215,6 +242,9 @@ export interface ShareFetchResponse {
   acquisitionLockTimeoutMs: number; // 1+
   responses: ShareFetchResponseShareFetchableTopicResponse[]; // 0+
   nodeEndpoints: ShareFetchResponseNodeEndpoint[]; // 0+
+  deliveryCountMax: number; // 1+, tag 10100, default 0, ignorable
+  hasDeadLetters: boolean; // 1+, tag 10101, default false, ignorable
+  suspicion: number; // 1+, tag 10102, default 0, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
@@ -225,6 +255,9 @@ export interface ShareFetchResponseInit {
   readonly acquisitionLockTimeoutMs: number;
   readonly responses: readonly ShareFetchResponseShareFetchableTopicResponseInit[];
   readonly nodeEndpoints: readonly ShareFetchResponseNodeEndpointInit[];
+  readonly deliveryCountMax?: number;
+  readonly hasDeadLetters?: boolean;
+  readonly suspicion?: number;
 }
 
 /** Part of ShareFetchResponse. */
@@ -315,8 +348,29 @@ export function decodeShareFetchResponse(reader: ByteReader, version: number): S
   for (let left = reader.compactArrayCount(18); left > 0; left--) responses.push(decodeShareFetchResponseShareFetchableTopicResponse(reader, version));
   const nodeEndpoints: ShareFetchResponseNodeEndpoint[] = [];
   for (let left = reader.compactArrayCount(11); left > 0; left--) nodeEndpoints.push(decodeShareFetchResponseNodeEndpoint(reader, version));
-  reader.skipTaggedFields();
-  return { throttleTimeMs, errorCode, errorMessage, acquisitionLockTimeoutMs, responses, nodeEndpoints };
+  let deliveryCountMax: number = 0;
+  let hasDeadLetters: boolean = false;
+  let suspicion: number = 0;
+  let tag = -1;
+  for (let left = reader.taggedFieldCount(); left > 0; left--) {
+    tag = reader.taggedFieldTag(tag);
+    const end = reader.taggedFieldEnd();
+    switch (tag) {
+      case 10100:
+        deliveryCountMax = reader.int16();
+        break;
+      case 10101:
+        hasDeadLetters = reader.bool();
+        break;
+      case 10102:
+        suspicion = reader.int8();
+        break;
+      default:
+        reader.position = end;
+    }
+    reader.taggedFieldDone(end, tag);
+  }
+  return { throttleTimeMs, errorCode, errorMessage, acquisitionLockTimeoutMs, responses, nodeEndpoints, deliveryCountMax, hasDeadLetters, suspicion };
 }
 
 function decodeShareFetchResponseShareFetchableTopicResponse(reader: ByteReader, version: number): ShareFetchResponseShareFetchableTopicResponse {
@@ -381,7 +435,16 @@ export function encodeShareFetchResponse(writer: ByteWriter, message: ShareFetch
   const nodeEndpoints = message.nodeEndpoints;
   writer.compactArrayCount(nodeEndpoints.length);
   for (const element of nodeEndpoints) encodeShareFetchResponseNodeEndpoint(writer, element, version);
-  writer.int8(0);
+  const deliveryCountMax = message.deliveryCountMax ?? 0;
+  const hasDeadLetters = message.hasDeadLetters ?? false;
+  const suspicion = message.suspicion ?? 0;
+  const hasDeliveryCountMax = deliveryCountMax !== 0;
+  const hasHasDeadLetters = hasDeadLetters;
+  const hasSuspicion = suspicion !== 0;
+  writer.unsignedVarint((hasDeliveryCountMax ? 1 : 0) + (hasHasDeadLetters ? 1 : 0) + (hasSuspicion ? 1 : 0));
+  if (hasDeliveryCountMax) { writer.unsignedVarint(10100); writer.unsignedVarint(2); writer.int16(deliveryCountMax); }
+  if (hasHasDeadLetters) { writer.unsignedVarint(10101); writer.unsignedVarint(1); writer.bool(hasDeadLetters); }
+  if (hasSuspicion) { writer.unsignedVarint(10102); writer.unsignedVarint(1); writer.int8(suspicion); }
 }
 
 function encodeShareFetchResponseShareFetchableTopicResponse(writer: ByteWriter, message: ShareFetchResponseShareFetchableTopicResponseInit, version: number): void {

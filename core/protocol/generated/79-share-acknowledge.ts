@@ -9,6 +9,8 @@ export interface ShareAcknowledgeRequest {
   shareSessionEpoch: number; // 0+
   isRenewAck: boolean; // 2+, default false
   topics: ShareAcknowledgeRequestAcknowledgeTopic[]; // 0+
+  isBesideFetch: boolean; // 1+, tag 10100, default false, ignorable
+  isGivingBack: boolean; // 1+, tag 10101, default false, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
@@ -18,6 +20,8 @@ export interface ShareAcknowledgeRequestInit {
   readonly shareSessionEpoch: number;
   readonly isRenewAck?: boolean;
   readonly topics: readonly ShareAcknowledgeRequestAcknowledgeTopicInit[];
+  readonly isBesideFetch?: boolean;
+  readonly isGivingBack?: boolean;
 }
 
 /** Part of ShareAcknowledgeRequest. */
@@ -66,8 +70,25 @@ export function decodeShareAcknowledgeRequest(reader: ByteReader, version: numbe
   const isRenewAck: boolean = version >= 2 ? reader.bool() : false;
   const topics: ShareAcknowledgeRequestAcknowledgeTopic[] = [];
   for (let left = reader.compactArrayCount(18); left > 0; left--) topics.push(decodeShareAcknowledgeRequestAcknowledgeTopic(reader, version));
-  reader.skipTaggedFields();
-  return { groupId, memberId, shareSessionEpoch, isRenewAck, topics };
+  let isBesideFetch: boolean = false;
+  let isGivingBack: boolean = false;
+  let tag = -1;
+  for (let left = reader.taggedFieldCount(); left > 0; left--) {
+    tag = reader.taggedFieldTag(tag);
+    const end = reader.taggedFieldEnd();
+    switch (tag) {
+      case 10100:
+        isBesideFetch = reader.bool();
+        break;
+      case 10101:
+        isGivingBack = reader.bool();
+        break;
+      default:
+        reader.position = end;
+    }
+    reader.taggedFieldDone(end, tag);
+  }
+  return { groupId, memberId, shareSessionEpoch, isRenewAck, topics, isBesideFetch, isGivingBack };
 }
 
 function decodeShareAcknowledgeRequestAcknowledgeTopic(reader: ByteReader, version: number): ShareAcknowledgeRequestAcknowledgeTopic {
@@ -109,7 +130,13 @@ export function encodeShareAcknowledgeRequest(writer: ByteWriter, message: Share
   const topics = message.topics;
   writer.compactArrayCount(topics.length);
   for (const element of topics) encodeShareAcknowledgeRequestAcknowledgeTopic(writer, element, version);
-  writer.int8(0);
+  const isBesideFetch = message.isBesideFetch ?? false;
+  const isGivingBack = message.isGivingBack ?? false;
+  const hasIsBesideFetch = isBesideFetch;
+  const hasIsGivingBack = isGivingBack;
+  writer.unsignedVarint((hasIsBesideFetch ? 1 : 0) + (hasIsGivingBack ? 1 : 0));
+  if (hasIsBesideFetch) { writer.unsignedVarint(10100); writer.unsignedVarint(1); writer.bool(isBesideFetch); }
+  if (hasIsGivingBack) { writer.unsignedVarint(10101); writer.unsignedVarint(1); writer.bool(isGivingBack); }
 }
 
 function encodeShareAcknowledgeRequestAcknowledgeTopic(writer: ByteWriter, message: ShareAcknowledgeRequestAcknowledgeTopicInit, version: number): void {

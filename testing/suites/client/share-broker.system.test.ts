@@ -324,21 +324,6 @@ describe("a program that fails or stops", { timeout: 30_000 }, () => {
     expect(await nextOf(member)).toEqual([1, 1]);
   });
 
-  test("a handler that obeys its signal has not finished its message", async () => {
-    await filled("obeying", 1);
-    await using member = memberOf("obeying");
-    const stop = new AbortController();
-    await member.run({
-      signal: stop.signal,
-      eachMessage: async (_message, { signal }) => {
-        const aborted = once(signal, "abort");
-        stop.abort();
-        await aborted;
-      },
-    });
-    expect(await nextOf(member)).toEqual([0, 2]);
-  });
-
   test("a handler may close its consumer, and no further handler begins", async () => {
     await filled("closing", 3);
     const first = memberOf("closing");

@@ -1,0 +1,123 @@
+// What queue workers acquire and when they acknowledge, on a real broker with a simulated clock.
+import { sleep, sum } from "@blumfeld/core/base";
+import { lineLogger } from "@blumfeld/testing/support/line-logger.ts";
+import { startCluster } from "@blumfeld/testing/support/test-cluster.ts";
+import { expect, onTestFinished, test } from "vitest";
+import type { ShareConsumerOptions } from "./options.ts";
+import { ShareConsumer } from "./share-consumer.ts";
+import type { ShareRunOptions } from "./share-run.ts";
+
+async function newQueue() {
+  const cluster = await startCluster({ properties: { "group.share.partition.max.record.locks": 100 } });
+  onTestFinished(() => cluster[Symbol.asyncDispose]());
+  const admin = cluster.admin();
+  await admin.createTopics([{ name: "jobs", partitions: 3 }]);
+  const work = (workMs: number) => sleep(cluster.clientOptions.ports!.timers!, workMs);
+  const pass = (ms: number) => cluster.clock.until(work(ms));
+  const stops: (() => Promise<void>)[] = [];
+  function start(options: ShareRunOptions, more: Partial<ShareConsumerOptions> = {}): ShareConsumer {
+    const client = { ...cluster.clientOptions, logger: lineLogger(), groupId: "workers" };
+    const worker = new ShareConsumer({ ...client, autoOffsetReset: "earliest", ...more });
+    worker.subscribe(["jobs"]);
+    const running = worker.run(options);
+    stops.push(() => worker.close().then(() => running));
+    return worker;
+  }
+  return {
+    admin,
+    cluster,
+    pass,
+    start,
+    work,
+    send: (count: number) =>
+      cluster.producer().send(Array.from({ length: count }, () => ({ topic: "jobs", partition: 0, value: "job" }))),
+    stopAll: () => cluster.clock.until(Promise.all(stops.map((stop) => stop()))),
+  };
+}
+
+test("three workers share the slow jobs of one partition, also after quick ones have raised what they take", async () => {
+  const { pass, send, start, stopAll, work } = await newQueue();
+  const counts = [0, 0, 0];
+  const deliveryCounts = new Set<number>();
+  for (const at of counts.keys())
+    start({
+      async eachMessage({ deliveryCount, offset }) {
+        deliveryCounts.add(deliveryCount);
+        if (offset >= 30) await work(1000).then(() => counts[at]!++);
+      },
+    });
+  await pass(6000);
+  for (const count of [30, 30]) await send(count).then(() => pass(1000));
+  await pass(11_000);
+  await stopAll();
+  expect([sum(counts, (count) => count), [...deliveryCounts]]).toEqual([30, [1]]);
+  expect(Math.min(...counts)).toBeGreaterThanOrEqual(8);
+});
+
+test("a job is acknowledged while the next fetch waits for records", async () => {
+  const { pass, send, start, stopAll, work } = await newQueue();
+  const acknowledged: number[] = [];
+  const onAcknowledged: ShareConsumerOptions["onAcknowledged"] = ({ error, offsets }) =>
+    acknowledged.push(...(error === null ? offsets : []));
+  start({ concurrency: 2, eachMessage: () => work(200) }, { onAcknowledged, fetchWaitMsMax: 4000 });
+  await pass(3000);
+  await send(1);
+  await pass(400);
+  expect(acknowledged).toEqual([0]);
+  await stopAll();
+});
+
+test("jobs that wait for a retry do not use up the limit of records in flight for the others", async () => {
+  const { pass, send, start, stopAll } = await newQueue();
+  await send(500);
+  let doneCount = 0;
+  start({
+    retry: { delays: [600_000] },
+    eachMessage({ offset }) {
+      if (offset < 80) throw new Error("not now");
+      doneCount++;
+    },
+  });
+  await pass(4000);
+  await stopAll();
+  expect(doneCount).toBe(420);
+});
+
+test.each([
+  [{}, {}, ["committed"]],
+  [{ isolationLevel: "read_uncommitted" }, {}, ["aborted", "committed"]],
+  [{}, { "share.isolation.level": "read_uncommitted" }, ["aborted", "committed"]],
+] as const)("with the options %j and the group's settings %j, a run gets %j", async (options, settings, wanted) => {
+  const { admin, cluster, pass, start, stopAll } = await newQueue();
+  const changes = Object.entries(settings).map(([name, value]) => ({ name, value, operation: "set" as const }));
+  await admin.alterConfigs([{ type: "group", name: "workers", changes }]);
+  const producer = cluster.producer({ transactionalId: "shop" });
+  async function write(): Promise<void> {
+    await producer.initTransactions();
+    const transaction = producer.beginTransaction();
+    await transaction.send({ topic: "jobs", partition: 0, value: "aborted" });
+    await transaction.abort();
+    await producer.transaction((next) => next.send({ topic: "jobs", partition: 0, value: "committed" }));
+  }
+  await cluster.clock.until(write());
+  const values: unknown[] = [];
+  start({ eachMessage: (message) => values.push(message.valueText()) }, options);
+  await pass(4000);
+  await stopAll();
+  expect(values).toEqual(wanted);
+});
+
+test("a job without attempts left is rejected only if the group has a dead-letter topic", async () => {
+  const { admin, cluster, pass, send, start, stopAll } = await newQueue();
+  const place = { topic: "dlq.jobs", partition: 0 };
+  await admin.createTopics([
+    { name: place.topic, partitions: 1, configs: { "errors.deadletterqueue.group.enable": "true" } },
+  ]);
+  const changes = [{ name: "errors.deadletterqueue.topic.name", value: place.topic, operation: "set" }] as const;
+  await admin.alterConfigs([{ type: "group", name: "workers", changes }]);
+  await send(1);
+  start({ retry: { attempts: 1 }, eachMessage: () => Promise.reject(new Error("bad")) });
+  await pass(4000);
+  await stopAll();
+  expect(await cluster.admin().listOffsets([{ ...place, spec: "latest" }])).toMatchObject([{ offset: 1 }]);
+});
