@@ -113,6 +113,10 @@ export class AssignedPartition {
   isAdded = false;
   /** Whether the group has no offset here, and its other offsets do not tell if the partition was added since. */
   mayBeAdded = false;
+  /** Below this offset, `eachBatch` gets the batches as the producers have sent them. */
+  unjoinedUntil = 0;
+  /** Whether the partition starts at its end only because nobody has chosen a start. */
+  isStartUnchosen = false;
   /** How many partitions the topic had when the group began to read it; null if commits need not say so. */
   firstCount: number | null = null;
   /** The metadata for commits, as long as an added partition has to wait for the earlier ones. */
@@ -242,6 +246,7 @@ export class AssignedPartition {
     this.fetchOffset = offset;
     this.reset = null;
     this.mayBeAdded = false;
+    this.isStartUnchosen = false;
     return freed;
   }
 

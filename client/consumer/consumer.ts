@@ -35,6 +35,7 @@ import type { Subscription } from "./group/subscription.ts";
 import { HandledTime } from "./handled-time.ts";
 import { type InputEndsOptions, lookUpInputEnds } from "./input-ends.ts";
 import { ConsumerInterceptors } from "./interceptors.ts";
+import { withPartsAfterFailure } from "./joined-batch.ts";
 import type { Message, MessageBatch, PartitionProgress } from "./message.ts";
 import { type ConsumerOptions, type ResolvedConsumerOptions, resolveConsumerOptions } from "./options.ts";
 import {
@@ -42,7 +43,6 @@ import {
   type PartitionOffset,
   PartitionSet,
   type StartAt,
-  type Take,
   takeBatch,
   takeMessage,
 } from "./partition-set.ts";
@@ -461,7 +461,7 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
     this.#reading.checkFree("run");
     checkRunOptions(given);
     this.#set.commitMetadata = commitMetadataOf(given);
-    const options = withRedelivery(given, this.#group, this.#cluster, this.#set);
+    const options = withRedelivery(withPartsAfterFailure(given, this.#set), this.#group, this.#cluster, this.#set);
     if (options.transaction !== undefined) await this.#runInTransactions(options);
     else if (options.database !== undefined) {
       const stored = new DatabaseRun(options, this.#given, this.#options, this.#cluster, this.#set);
@@ -473,8 +473,7 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
 
   async #run(options: RunOptions, prepare: () => Promise<void>, stored?: DatabaseRun): Promise<void> {
     const concurrency = checkedNumber("concurrency", options.concurrency, 1, 1);
-    const take: Take<Message | MessageBatch> = options.eachMessage === undefined ? takeBatch : takeMessage;
-    const items = this.#reading.forRun(take);
+    const items = this.#reading.forRun(options.eachMessage === undefined);
     const retries = options.retry === undefined ? null : this.#retries(options);
     const { clock, deadlines, programLogger: logger } = this.#cluster.context;
     const retried = retries?.options ?? options;

@@ -107,6 +107,8 @@ const consumerOptionNames: Readonly<Record<Exclude<keyof ConsumerOptions, keyof 
 
 export interface ResolvedConsumerOptions {
   readonly autoOffsetReset: AutoOffsetReset;
+  /** Whether `autoOffsetReset` is "latest" only by default. */
+  readonly isStartUnchosen?: boolean;
   readonly autoOffsetResetByTopic: ReadonlyMap<string, "earliest" | "latest">;
   readonly onGap: ConsumerOptions["onGap"];
   readonly onCopy: ConsumerOptions["onCopy"];
@@ -161,6 +163,7 @@ export function resolveConsumerOptions(options: ConsumerOptions): ResolvedConsum
   const fetchBytesMax = checkedNumber("fetchBytesMax", options.fetchBytesMax, 50 * mebibyte, 1, int32Max);
   return {
     autoOffsetReset,
+    isStartUnchosen: options.autoOffsetReset === undefined,
     autoOffsetResetByTopic: resolveResetsByTopic(options),
     onGap: options.onGap,
     onCopy: options.onCopy,

@@ -256,6 +256,7 @@ export class PartitionSet {
 
   startAt(partition: AssignedPartition, startAt: StartAt | OffsetWithEpoch): void {
     this.#startedByPolicy.delete(partition);
+    partition.isStartUnchosen = false;
     this.#ready.delete(partition);
     if (typeof startAt === "number" && startAt >= 0) this.fetcher.freed(partition.seek(startAt));
     else if (typeof startAt === "number") this.fetcher.freed(partition.requireReset({ beforeEnd: -startAt }));
@@ -281,7 +282,11 @@ export class PartitionSet {
       tracker.onCommittedFetched(committed.offset);
       this.fetcher.freed(partition.seek(committed.offset, committed.leaderEpoch));
     } else if (tracker.startOffset >= 0) this.fetcher.freed(partition.seek(tracker.startOffset));
-    else this.startByPolicy(partition);
+    else {
+      this.startByPolicy(partition);
+      const { autoOffsetResetByTopic, isStartUnchosen = false } = this.#options;
+      partition.isStartUnchosen = isStartUnchosen && !autoOffsetResetByTopic.has(partition.topic);
+    }
     this.wake();
     this.fetcher.schedule();
   }

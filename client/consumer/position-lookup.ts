@@ -3,6 +3,7 @@
 
 import { KafkaError } from "../base/errors.ts";
 import { type LookupOptions, lookUpOffsets, offsetSpecs } from "../base/offset-lookup.ts";
+import { passedOverWarning } from "../base/passed-over.ts";
 import type { ClusterClient } from "../connection/cluster-client.ts";
 import type { AssignedPartition, ResetTarget } from "./assigned-partition.ts";
 import { gapBetween, type PositionGap } from "./position-gap.ts";
@@ -35,10 +36,12 @@ export async function lookUpPositions(
     const missing = questions.filter((_, index) => answers[index]!.offset < 0);
     const toEnd = missing.map((question) => ({ ...question, timestamp: offsetSpecs.latest }));
     const ends = await lookUpOffsets(cluster, toEnd, options);
-    const fromEnd = questions.filter((_, index) => beforeEndOf(partitions[index]!.reset) > 0);
+    const passesOver = (index: number): boolean => isPassingOver(partitions[index]!) && answers[index]!.offset > 0;
+    const fromEnd = questions.filter((_, index) => beforeEndOf(partitions[index]!.reset) > 0 || passesOver(index));
     const toBeginning = fromEnd.map((question) => ({ ...question, timestamp: offsetSpecs.earliest }));
     const beginnings = await lookUpOffsets(cluster, toBeginning, options);
     let freedBytes = 0;
+    const passedCounts = new Map<string, number>();
     asked.forEach(({ partition, generation, leaderEpoch }, index) => {
       if (partition.isRevoked || partition.generation !== generation) return;
       const { lost } = partition;
@@ -47,7 +50,10 @@ export async function lookUpPositions(
       if (partition.mayBeAdded && partition.reset === "latest" && found.offset > 0)
         context.programLogger.warn({ topic: partition.topic }, skipWarning(partition, found.offset));
       const beginning = beginnings[fromEnd.indexOf(questions[index]!)];
-      if (beginning === undefined) freedBytes += partition.seek(found.offset, found.leaderEpoch, true);
+      if (beginning !== undefined && passesOver(index))
+        passedCounts.set(partition.topic, (passedCounts.get(partition.topic) ?? 0) + found.offset - beginning.offset);
+      if (beginning === undefined || passesOver(index))
+        freedBytes += partition.seek(found.offset, found.leaderEpoch, true);
       else freedBytes += partition.seek(Math.max(beginning.offset, found.offset - beforeEndOf(partition.reset)));
       partition.leaderEpochChecked = leaderEpoch;
       const gap = lost === null ? null : gapBetween(partition, lost, partition.position);
@@ -57,6 +63,9 @@ export async function lookUpPositions(
         context.programLogger.warn({ error: String(error) }, "onGap has thrown");
       }
     });
+    const groupId = partitions[0]?.client.groupId;
+    for (const [topic, count] of passedCounts)
+      if (count > 0) context.programLogger.warn({ groupId, topic, count }, passedOverWarning(groupId!, topic, count));
     return freedBytes;
   } catch (error) {
     if (!(error instanceof KafkaError)) throw error;
@@ -68,6 +77,10 @@ export async function lookUpPositions(
     return error;
   }
 }
+
+/** A partition that may have been added has a warning of its own. */
+const isPassingOver = ({ isStartUnchosen, mayBeAdded, reset }: AssignedPartition): boolean =>
+  isStartUnchosen && reset === "latest" && !mayBeAdded;
 
 function skipWarning({ key }: AssignedPartition, offset: number): string {
   return (

@@ -4,10 +4,11 @@ import { clientError } from "../base/errors.ts";
 import type { ClusterClient } from "../connection/cluster-client.ts";
 import type { GroupSession } from "./group/group-session.ts";
 import type { ConsumerInterceptors } from "./interceptors.ts";
+import { joining } from "./joined-batch.ts";
 import { LoopEnds } from "./loop-ends.ts";
 import type { Message, MessageBatch } from "./message.ts";
 import { isCalledByStream, Loop, OpenLoops, StreamLoop, streamHoldMs } from "./open-loops.ts";
-import { type PartitionOffset, type PartitionSet, type Take, takeMessage } from "./partition-set.ts";
+import { type PartitionOffset, type PartitionSet, type Take, takeBatch, takeMessage } from "./partition-set.ts";
 import { createReader, type Reader } from "./reader.ts";
 import { TurnWatch } from "./turn-watch.ts";
 
@@ -123,9 +124,11 @@ export class Reading {
   }
 
   /** The iterator from which `run` takes its items. */
-  forRun<Item extends Message | MessageBatch>(takeAny: Take<Item>): Reader<Item> {
+  forRun(hasBatches: boolean): Reader<Message | MessageBatch> {
+    const { interceptors } = this.#context;
+    const take = hasBatches ? joining(interceptors.around(takeBatch)) : interceptors.around(takeMessage);
     this.#loops.onOtherRead();
-    return this.#reader(this.#plainLending(this.#context.interceptors.around(takeAny)), {});
+    return this.#reader(this.#plainLending<Message | MessageBatch>(take), {});
   }
 
   #plainLending<Item>(take: Take<Item>): Lending<Item> {

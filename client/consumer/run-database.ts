@@ -232,7 +232,10 @@ export class DatabaseRun {
     }
     this.#known.set(partition, stored);
     // After an unclean election, a new record may have the offset of one that was handled. Its epoch is higher.
-    const isReplaced = position.leaderEpoch >= 0 && to.leaderEpoch > position.leaderEpoch;
+    // A joined batch may go on in a later epoch, so the epoch at the stored position counts.
+    const isInside = position.offset > from.offset && position.offset < to.offset;
+    const leaderEpoch = isInside ? partition.epochs.before(position.offset) : to.leaderEpoch;
+    const isReplaced = position.leaderEpoch >= 0 && leaderEpoch > position.leaderEpoch;
     const isHandled = position.offset > from.offset && !isReplaced;
     // A restore or a failover of the database has undone transactions.
     const isUndone = before?.topicId === stored.topicId && stored.offset < before.offset;

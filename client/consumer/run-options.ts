@@ -39,7 +39,10 @@ export interface RunMessages extends CommonRunOptions {
 
 /** The options of `run` with a handler for batches. */
 export interface RunBatches extends CommonRunOptions {
-  /** Gets batches as the producers sent them. The batches of a partition are handled one after another. */
+  /**
+   * Gets what has been fetched for a partition, up to about `pollRecordsMax` records or 1 MiB. It never gets only a part of
+   * a producer's batch. The batches of a partition are handled one after another.
+   */
   readonly eachBatch: (batch: MessageBatch, context: RunContext) => unknown;
   readonly eachMessage?: undefined;
   readonly orderBy?: undefined;

@@ -59,7 +59,7 @@ export class RunRetries {
       },
       onError: (error, message, attempts) =>
         options.decideInTransaction?.(error, message, attempts, this.#failed) ??
-        this.#decide(options, error, message, attempts),
+        this.#failed.decide(message, error, attempts, () => options.onError?.(error, message, attempts)),
     };
   }
 
@@ -110,12 +110,5 @@ export class RunRetries {
       await this.#host.copies.renew();
       if (this.#renewal !== null) this.#armRenewal();
     });
-  }
-
-  async #decide(options: RunMessages, error: unknown, message: Message, attempts: number): Promise<FailureDecision> {
-    const fate = await this.#failed.fateOf(message, error, attempts);
-    if (fate === "done") return "skip";
-    if (fate === "exhausted") return (await options.onError?.(error, message, attempts)) ?? "stop";
-    return fate;
   }
 }
