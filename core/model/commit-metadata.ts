@@ -130,3 +130,10 @@ export function mustSurvivePowerCut(groupId: string, metadata: Text): boolean {
 export function replayedTopicOf(groupId: string): string | null {
   return /^(.+?)\.replay(\.[0-9a-f]{12})?(\.of\..+)?$/.exec(groupId)?.[1] ?? null;
 }
+
+/** The committed offsets that are positions in their topics, and so have a lag. */
+export function positionsAmong<Commit extends { readonly metadata?: string | null }>(
+  commits: readonly Commit[],
+): Commit[] {
+  return commits.filter((commit) => !isCheckpointCommit(commit));
+}

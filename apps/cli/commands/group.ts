@@ -4,6 +4,7 @@ import type { Admin, ListedGroup } from "@blumfeld/client";
 import { sum } from "@blumfeld/core/base";
 import { offsetCopyWarnings } from "@blumfeld/operations/groups/offset-copies";
 import { byPartition } from "@blumfeld/operations/groups/offsets";
+import { refuseShareGroup } from "@blumfeld/operations/groups/share-group-name";
 import { undoGroupPrefix } from "@blumfeld/operations/groups/undo";
 import { type ConnectionFlags, withAdmin, withConnection } from "@blumfeld/terminal/connection/connection";
 import { withPlace, withYes } from "@blumfeld/terminal/connection/flags";
@@ -166,6 +167,7 @@ function totalOf(partitions: readonly PartitionLag[]): { readonly lag: number; r
 async function describe(io: CliIo, name: string, flags: ConnectionFlags): Promise<void> {
   const facts = await withAdmin(io, flags, async (admin) => {
     const [group] = await admin.describeGroups([name]);
+    if (group?.error?.code === "GROUP_ID_NOT_FOUND") await refuseShareGroup(admin, name, "describe");
     if (group?.error != null) throw group.error;
     const ownerOf = new Map<string, string>();
     for (const { assignment, memberId } of group!.members)

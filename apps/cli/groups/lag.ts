@@ -1,6 +1,8 @@
 // Computes a group's lag in any Kafka cluster: in records, from the partitions' end offsets, and in seconds, from the timestamp of the next record to read.
 // Fetches one batch from each partition that is behind to get that timestamp. Commits nothing and joins no group.
+
 import type { Admin, GroupOffset } from "@blumfeld/client";
+import { positionsAmong } from "@blumfeld/core/model";
 import { offsetsAt, type Place } from "@blumfeld/operations/groups/offsets";
 import { type ConnectionFlags, clientOptionsOf, timeoutMsOf } from "@blumfeld/terminal/connection/connection";
 import type { CliIo } from "@blumfeld/terminal/io";
@@ -36,9 +38,10 @@ export async function lagsOf(
   admin: Admin,
   io: CliIo,
   flags: ConnectionFlags,
-  groups: readonly (readonly GroupOffset[])[],
+  committedByGroup: readonly (readonly GroupOffset[])[],
   nowMs: number,
 ): Promise<PartitionLag[][]> {
+  const groups = committedByGroup.map(positionsAmong);
   const places = await placesThatAre(admin, groups.flat());
   const ends = await offsetsAt(admin, [...places.values()], "latest");
   const endOf = new Map([...places.keys()].map((key, at) => [key, ends[at]!]));

@@ -1,9 +1,11 @@
 // `blum topic dead-letters` lists the dead letters that were not sent back yet, and `blum topic replay` sends them.
 
-import type { ClientOptions, DeadLetter } from "@blumfeld/client";
+import type { ClientOptions, DeadLetter, ReplayOptions } from "@blumfeld/client";
+import { someOf } from "@blumfeld/core/base";
 import { type ConnectionFlags, clientOptionsOf, withConnection } from "@blumfeld/terminal/connection/connection";
 import { parseWhole } from "@blumfeld/terminal/connection/flags";
-import { type CliIo, report } from "@blumfeld/terminal/io";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
 import { plainText } from "@blumfeld/terminal/plain-text";
 import { textTable } from "@blumfeld/terminal/text-table";
 import { type Command, InvalidArgumentError } from "commander";
@@ -88,15 +90,42 @@ async function checkSuccessors(client: ClientOptions, topics: readonly string[])
   for (const { error } of await admin.describeTopics(topics)) if (error !== null) throw error;
 }
 
+/**
+ * Whether the group is known, from the cluster or from a waiting letter. Throws if it is not while other letters wait,
+ * because its name is then probably misspelt.
+ */
+async function isKnownGroup(client: ClientOptions, deadLetter: string, name: string): Promise<boolean> {
+  const { Admin, listDeadLetters } = await import("@blumfeld/client");
+  await using admin = new Admin(client);
+  if ((await admin.listGroups()).some(({ groupId }) => groupId === name)) return true;
+  for await (const _ of listDeadLetters({ ...client, deadLetter, failedGroup: name })) return true;
+  const others = new Set<string>();
+  for await (const { group } of listDeadLetters({ ...client, deadLetter })) if (group !== null) others.add(group);
+  if (others.size === 0) return false;
+  throw new CliFailure(
+    `there is no group ${name}, and no letter in ${deadLetter} is from it`,
+    `name one of those whose letters are waiting: ${someOf([...others])}`,
+  );
+}
+
 async function replay(io: CliIo, deadLetter: string, flags: ReplayFlags): Promise<void> {
   const { replayDeadLetters } = await import("@blumfeld/client");
   const client = await clientOptionsOf(io, flags);
   if (flags.moved !== undefined) await checkSuccessors(client, [...new Set(flags.moved.values())]);
   const otherGroups = new Set<string>();
   const alone = flags.group === undefined ? "auto" : "group";
-  const { sent, skipped } = await replayDeadLetters({
+  const isKnown = flags.group === undefined || (await isKnownGroup(client, deadLetter, flags.group));
+  // The replay finishes its batch and frees its lock. A second signal ends the process.
+  const stop = new AbortController();
+  const forgetSignals = io.onStopSignal(() => (stop.signal.aborted ? io.exit(exitCode.interrupted) : stop.abort()));
+  let sentCount = 0;
+  const options: ReplayOptions = {
     ...client,
     deadLetter,
+    signal: stop.signal,
+    onProgress(progress) {
+      sentCount = progress.sent;
+    },
     topics: flags.to?.split(","),
     failedGroup: flags.group,
     audience: flags.allGroups === true ? "topic" : alone,
@@ -108,7 +137,14 @@ async function replay(io: CliIo, deadLetter: string, flags: ReplayFlags): Promis
       io.error(`warning: these groups also read ${topic}, and get the records too: ${plainText(groups.join(", "))}\n`);
       io.error("A worker with retry.redelivery set to true gets its future dead letters alone.\n");
     },
-  });
+  };
+  const { sent, skipped } = await (isKnown ? replayDeadLetters(options) : Promise.resolve({ sent: 0, skipped: 0 }))
+    .catch((error: unknown) => {
+      if (error !== stop.signal.reason) throw error;
+      const stopped = `stopped after ${sentCount} dead letters were sent back`;
+      throw new CliFailure(stopped, "run the command again to send the others", exitCode.interrupted);
+    })
+    .finally(forgetSignals);
   report(io, flags, { topic: deadLetter, sent, skipped, otherGroups: [...otherGroups] }, () => {
     const rest = skipped === 0 ? "" : `, ${skipped} skipped: they do not name their topic, or it is not allowed`;
     return `${sent} dead letters were sent back${rest}\n`;

@@ -2,6 +2,7 @@
 // cluster answers.
 
 import type { Admin, GroupOffset, ListedGroup } from "@blumfeld/client";
+import { positionsAmong } from "@blumfeld/core/model";
 import { callHttp } from "@blumfeld/host/http";
 import { offsetsAt } from "@blumfeld/operations/groups/offsets";
 import { undoGroupPrefix } from "@blumfeld/operations/groups/undo";
@@ -124,7 +125,7 @@ interface Standing extends GroupOffset {
 }
 
 async function standingsOf(admin: Admin, { groupId, type }: ListedGroup): Promise<Standing[]> {
-  if (type !== "share") return admin.listGroupOffsets(groupId);
+  if (type !== "share") return positionsAmong(await admin.listGroupOffsets(groupId));
   const offsets = await admin.describeShareGroupOffsets(groupId);
   return offsets.map(({ error, lag, leaderEpoch, partition, startOffset, topic }) => ({
     topic,

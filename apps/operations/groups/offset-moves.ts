@@ -1,10 +1,12 @@
 // Moves the committed offsets of an empty group: first the plan, which says what would be read again and what skipped, then the change itself. `blum group
 // reset` and the web console both use it, so that each can undo what the other has done.
+
 import type { Admin, GroupOffset, NewGroupOffset } from "@blumfeld/client";
 import type { LogPlace } from "@blumfeld/core/model";
 import { OperationFailure } from "../base/failure.ts";
 import { offsetsAt, type Place, partitionsOf } from "./offsets.ts";
 import { planOffsets } from "./plan-offsets.ts";
+import { refuseShareGroup } from "./share-group-name.ts";
 import { type Before, keepBefore, keptBefore } from "./undo.ts";
 
 /**
@@ -87,6 +89,7 @@ export async function carryOut(
   nowMs: number,
 ): Promise<void> {
   const [group] = await admin.describeGroups([name]);
+  if (group?.error?.code === "GROUP_ID_NOT_FOUND") await refuseShareGroup(admin, name, "reset");
   const memberCount = group?.error === null ? group.members.length : 0;
   if (memberCount > 0)
     throw new OperationFailure(

@@ -2,6 +2,7 @@
 
 import type { Admin, GroupOffset, ListedGroup } from "@blumfeld/client";
 import { sum } from "@blumfeld/core/base";
+import { positionsAmong } from "@blumfeld/core/model";
 import { type OpenTransaction, openTransactionAt } from "@blumfeld/operations/diagnosis/open-transaction";
 import type {
   GroupHistory,
@@ -133,7 +134,7 @@ const memberRow = (member: {
 });
 
 export async function committedOffsets(admin: Admin, type: GroupType, id: string): Promise<readonly GroupOffset[]> {
-  if (type !== "share") return admin.listGroupOffsets(id, null, { timeoutMs: 5_000 });
+  if (type !== "share") return positionsAmong(await admin.listGroupOffsets(id, null, { timeoutMs: 5_000 }));
   const found = await admin.describeShareGroupOffsets(id, null, { timeoutMs: 5_000 });
   return found.map(({ error, partition, startOffset, topic }) => {
     return { topic, partition, offset: startOffset, leaderEpoch: -1, metadata: null, error };
