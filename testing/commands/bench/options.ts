@@ -31,6 +31,7 @@ export const usage = `npm run check -- bench [MEASURE…] [options]
                     repartition: the CPU time of blum topic repartition and of blum mirror for one topic,
                     quiet: the memory, writes and syncs of an idle blum start --with all (needs strace),
                     consumer-memory: what a consumer holds while it is behind; demo: the demo's memory and disk as it ages,
+                    queue: workers of a share group with default settings,
                     rest: the REST proxy, on JSON records with keys and headers,
                     log: compaction, recovery, a start with many partitions, group commit,
                     connect: a Connect worker that copies files through a topic; its mirror; its sinks for Elasticsearch and S3
@@ -58,6 +59,7 @@ export const usage = `npm run check -- bench [MEASURE…] [options]
                     Kafka Streams
   --against debezium  only with cdc: run Debezium on Apache Kafka's Connect worker too
   --against mirrormaker  only with standby: let MirrorMaker 2 follow the same load too
+  --against bullmq  only with queue: run the same jobs with BullMQ on Redis too (fetched with npm and micromamba)
   --node MAJOR      run Blumfeld and the load on this version of Node, such as 24 (fetched with micromamba)
   --rounds N        rounds of each measure, in turn on each side; the median counts, and the range follows it (default 3)
   --gigabytes N     size of one produce round (default 1; against tansu 0.25)

@@ -13,6 +13,7 @@ import { lakeSuite } from "./lake/lake-suite.ts";
 import type { Row } from "./measure.ts";
 import { measureMqtt, mqttFigures } from "./mqtt/mqtt-measures.ts";
 import type { Options } from "./options.ts";
+import { queueSuite } from "./queue/queue-suite.ts";
 import { measureQuiet, quietFigures } from "./quiet-measure.ts";
 import { measureRegistry, registryFigures } from "./registry/registry-measures.ts";
 import { measureService, serviceFigures } from "./registry/service-measures.ts";
@@ -71,6 +72,7 @@ export function platformSuites(options: Options): Suite[] {
     lakeSuite(options),
     bucketSuite(options),
     standbySuite(options),
+    queueSuite(options),
     historySuite(rounds),
     fixturesSuite(rounds),
     ownSuite("consumer-memory", consumerMemoryFigures, rounds, measureConsumerMemory),

@@ -97,6 +97,14 @@ export const seededChecks: readonly SeededCheck[] = [
     longSeeds: 2000,
   },
   {
+    name: "sim-queue",
+    words: "sim queue",
+    runSeed: ["sim/client/queue-sim", "runQueueSeed"],
+    folders: ["client/share", "client/handlers", "broker/share", "core/coordinator/share"],
+    ciSeeds: 21,
+    longSeeds: 1000,
+  },
+  {
     name: "sim-connect",
     words: "sim connect",
     runSeed: ["sim/connect/workers-sim", "runConnectSeed"],

@@ -93,7 +93,7 @@ class Programs implements Load {
   }
 }
 
-function causeFault({ clients, links, nodes, world }: ScenarioParts): void {
+export function causeFault({ clients, links, nodes, world }: ScenarioParts): void {
   const node = world.pick(nodes)!;
   const client = world.pick([...clients.processes.values()]);
   const durationMs = world.pick([200, 1500, 4000, 7000])!;
