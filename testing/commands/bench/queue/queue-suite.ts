@@ -9,7 +9,7 @@ import { type JobSystem, startBlumfeld, startBullmq } from "./job-systems.ts";
 const handlerCount = 16;
 const slowJobMs = 200;
 const sharingCount = 3;
-const sendPauseMs = 5;
+const sendPauseMs = 3;
 
 const figures: readonly Figure[] = [
   { name: `empty jobs with ${handlerCount} handlers`, unit: "jobs/s", better: "higher", ratio: 5 },
@@ -19,7 +19,8 @@ const figures: readonly Figure[] = [
     better: "lower",
     bound: 20,
   },
-  { name: "from a send to an idle worker, p99", unit: "ms", better: "lower", ratio: 1 },
+  { name: "from a send to an idle worker, p99 of the first 1,000", unit: "ms", better: "lower", ratio: 1 },
+  { name: "from a send to an idle worker, p99 after 4,000", unit: "ms", better: "lower", ratio: 1 },
 ];
 
 /** Resolves with the counts of the workers, once they have done `count` jobs that are sent when all are idle. */
@@ -54,12 +55,13 @@ async function rate(system: JobSystem, name: string, count: number): Promise<num
   return count / ((endedMs - beganMs) / 1000);
 }
 
-async function delayP99(system: JobSystem, count: number): Promise<number> {
+/** Bulks of jobs do not make V8 optimize the path of a single one, so the first and the last are shown apart. */
+async function delayP99s(system: JobSystem, count: number): Promise<number[]> {
   const queue = await system.open("single");
   let onJob: (delayMs: number) => void;
   const stop = queue.work(handlerCount, async (sentMs) => onJob(performance.now() - Number(sentMs)));
   const delays: number[] = [];
-  for (let sent = 0; sent < 1.2 * count; sent++) {
+  for (let sent = 0; sent < 5 * count; sent++) {
     const arrived = new Promise<number>((resolve) => {
       onJob = resolve;
     });
@@ -68,7 +70,8 @@ async function delayP99(system: JobSystem, count: number): Promise<number> {
     await delay(sendPauseMs);
   }
   await stop();
-  return delays.slice(-count).sort((one, other) => one - other)[Math.floor(0.99 * count)]!;
+  const parts = [delays.slice(1, 1 + count), delays.slice(-count)];
+  return parts.map((part) => part.sort((one, other) => one - other)[Math.floor(0.99 * count)]!);
 }
 
 async function measure(system: JobSystem, isQuick: boolean): Promise<number[]> {
@@ -78,7 +81,7 @@ async function measure(system: JobSystem, isQuick: boolean): Promise<number[]> {
   const slowCount = isQuick ? 15 : 60;
   const share = slowCount / sharingCount;
   const offPercent = Math.max(...(await shares(system, slowCount)).map((one) => (100 * Math.abs(one - share)) / share));
-  return [jobsPerSecond, offPercent, await delayP99(system, isQuick ? 100 : 1000)];
+  return [jobsPerSecond, offPercent, ...(await delayP99s(system, isQuick ? 100 : 1000))];
 }
 
 export function queueSuite({ against, isQuick, rounds }: Options): Suite {
