@@ -40,7 +40,7 @@ class PricesModule {}
 
 const service = await NestFactory.createMicroservice<MicroserviceOptions>(PricesModule, {
   transport: Transport.KAFKA,
-  options: { client: { clientId: "prices", brokers }, consumer },
+  options: { client: { clientId: "prices", brokers }, consumer, subscribe: { fromBeginning: true } },
   logger: false,
 });
 await service.listen();

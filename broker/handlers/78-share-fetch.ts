@@ -100,7 +100,7 @@ async function run(
   if (isFinal) shareBroker.sessions.end(session);
   const mayFetch = !isFinal && !request.isRenewAck && context.connection.isOpen;
   const items = mayFetch
-    ? rotated([...session.items.values()], request.shareSessionEpoch).map(
+    ? rotated([...session.items.values()], session.fetchCount++).map(
         (item) => new ShareFetchItem(item, shareBroker.find(context, groupId, item.topicId, item.partition)),
       )
     : [];
@@ -157,8 +157,8 @@ async function acknowledge(
 }
 
 /** Returns the partitions in a different order for each fetch, so that none is always last. */
-function rotated<Item>(items: readonly Item[], epoch: number): Item[] {
-  const at = items.length === 0 ? 0 : Math.max(0, epoch) % items.length;
+function rotated<Item>(items: readonly Item[], fetchCount: number): Item[] {
+  const at = items.length === 0 ? 0 : fetchCount % items.length;
   return [...items.slice(at), ...items.slice(0, at)];
 }
 

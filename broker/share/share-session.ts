@@ -19,6 +19,8 @@ export class ShareSession {
   readonly connection: ConnectionContext;
   /** The session epoch that the member's next request must have. */
   epoch = 1;
+  /** Unlike the epoch, this does not count acknowledgements, so each partition has its turn to be the first. */
+  fetchCount = 0;
   /** Null unless the last fetch came from a worker. */
   worker: Worker | null = null;
   readonly items = new Map<string, ShareSessionItem>();

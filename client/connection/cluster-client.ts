@@ -148,6 +148,11 @@ export class ClusterClient {
     return this.pool.ready(String(nodeId), lane);
   }
 
+  /** Whether a connection to the broker is open, even if the broker throttles it. */
+  isConnected(nodeId: number, lane: Lane): boolean {
+    return this.pool.isConnected(String(nodeId), lane);
+  }
+
   /** What `connection` would resolve with, if that needs no waiting; otherwise null. */
   connectionNow(nodeId: number, lane: Lane): BrokerConnection | null {
     const broker = this.metadata.brokers.get(nodeId);

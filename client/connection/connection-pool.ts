@@ -60,6 +60,10 @@ export class ConnectionPool {
     return connection?.isReady === true && this.throttleLeftMs(slot!.address, lane) === 0 ? connection : null;
   }
 
+  isConnected(node: string, lane: Lane): boolean {
+    return this.#slots.get(`${node}/${lane}`)?.connection?.isReady === true;
+  }
+
   /** Like `ready`, but first closes a connection to another address of the node. */
   readyAt(node: string, address: BrokerAddress, lane: Lane): BrokerConnection | null {
     this.#slotOf(node, address, lane);

@@ -115,6 +115,8 @@ export class AssignedPartition {
   mayBeAdded = false;
   /** Below this offset, `eachBatch` gets the batches as the producers have sent them. */
   unjoinedUntil = 0;
+  /** How many records `eachBatch` handles in time, judged by its last call. */
+  joinedCountMax = 0;
   /** Whether the partition starts at its end only because nobody has chosen a start. */
   isStartUnchosen = false;
   /** How many partitions the topic had when the group began to read it; null if commits need not say so. */

@@ -35,7 +35,7 @@ import type { Subscription } from "./group/subscription.ts";
 import { HandledTime } from "./handled-time.ts";
 import { type InputEndsOptions, lookUpInputEnds } from "./input-ends.ts";
 import { ConsumerInterceptors } from "./interceptors.ts";
-import { withPartsAfterFailure } from "./joined-batch.ts";
+import { withJoining } from "./joined-batch.ts";
 import type { Message, MessageBatch, PartitionProgress } from "./message.ts";
 import { type ConsumerOptions, type ResolvedConsumerOptions, resolveConsumerOptions } from "./options.ts";
 import {
@@ -461,7 +461,8 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
     this.#reading.checkFree("run");
     checkRunOptions(given);
     this.#set.commitMetadata = commitMetadataOf(given);
-    const options = withRedelivery(withPartsAfterFailure(given, this.#set), this.#group, this.#cluster, this.#set);
+    const joined = withJoining(given, this.#set, this.#cluster.context.clock);
+    const options = withRedelivery(joined, this.#group, this.#cluster, this.#set);
     if (options.transaction !== undefined) await this.#runInTransactions(options);
     else if (options.database !== undefined) {
       const stored = new DatabaseRun(options, this.#given, this.#options, this.#cluster, this.#set);

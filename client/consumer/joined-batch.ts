@@ -1,13 +1,17 @@
 // Joins the fetched batches of a partition for `eachBatch`, so that a backlog makes batches larger, however the producer
 // has sent them.
-import { mebibyte } from "@blumfeld/core/base";
+import { type Clock, mebibyte } from "@blumfeld/core/base";
 import { RecordBatchBuilder, RecordBatchView } from "@blumfeld/core/model";
 import { BatchIterator, type Message, MessageBatch } from "./message.ts";
 import type { PartitionSet, Take } from "./partition-set.ts";
 import type { RunBatches } from "./run-options.ts";
 
+type OnError = NonNullable<RunBatches["onError"]>;
+
 /** No further batch is added once a batch has this size, or `pollRecordsMax` records. */
 const joinedBytesMax = mebibyte;
+/** Joining must not make a call outlast its transaction or the poll interval. */
+const joinedMsMax = 5000;
 
 class JoinedIterator extends BatchIterator {
   readonly #parts: readonly MessageBatch[];
@@ -74,7 +78,8 @@ export function joining(take: Take<MessageBatch>): Take<MessageBatch> {
     const parts = [first];
     let { recordCount } = first;
     let bytes = first.records.length;
-    while (recordCount < options.pollRecordsMax && bytes < joinedBytesMax) {
+    const recordCountMax = Math.min(options.pollRecordsMax, partition.joinedCountMax);
+    while (recordCount < recordCountMax && bytes < joinedBytesMax) {
       let next: MessageBatch | null;
       try {
         next = take(partition, options);
@@ -91,14 +96,41 @@ export function joining(take: Take<MessageBatch>): Take<MessageBatch> {
   };
 }
 
+/** Adapts `eachBatch` and its `onError` to joined batches. */
+export function withJoining<Options extends object>(options: Options, partitions: PartitionSet, clock: Clock): Options {
+  const { eachBatch, onError } = options as Partial<RunBatches>;
+  if (eachBatch === undefined) return options;
+  return {
+    ...options,
+    eachBatch: timed(eachBatch, partitions, clock),
+    onError: onError && withPartsAfterFailure(onError, partitions),
+  };
+}
+
+/** Lets later batches have as many records as the handler manages in time. */
+function timed(eachBatch: RunBatches["eachBatch"], partitions: PartitionSet, clock: Clock): RunBatches["eachBatch"] {
+  return (batch, context) => {
+    const beganMs = clock.monotonicMs();
+    async function whenDone(result: unknown): Promise<void> {
+      await result;
+      onDone();
+    }
+    function onDone(): void {
+      const tookMs = Math.max(1, clock.monotonicMs() - beganMs);
+      const partition = partitions.find(batch);
+      if (partition !== undefined) partition.joinedCountMax = (batch.recordCount * joinedMsMax) / tookMs;
+    }
+    const result = eachBatch(batch, context);
+    return typeof (result as PromiseLike<unknown> | undefined)?.then === "function" ? whenDone(result) : onDone();
+  };
+}
+
 /**
  * Lets the parts of a joined batch come again one by one after its handler has failed. So `onError` decides only about
  * what a producer has sent together, and "skip" loses no more than that.
  */
-export function withPartsAfterFailure<Options extends object>(options: Options, partitions: PartitionSet): Options {
-  const { eachBatch, onError } = options as Partial<RunBatches>;
-  if (eachBatch === undefined || onError === undefined) return options;
-  const decide: typeof onError = (error, batch, attempts) => {
+function withPartsAfterFailure(onError: OnError, partitions: PartitionSet): OnError {
+  return (error, batch, attempts) => {
     const partition = batch instanceof JoinedBatch ? partitions.find(batch) : undefined;
     // After a seek, the batch is void, and the position is the program's.
     if (partition?.tracker.deliveries[0]?.offset !== batch.firstOffset) return onError(error, batch, attempts);
@@ -106,5 +138,4 @@ export function withPartsAfterFailure<Options extends object>(options: Options, 
     partitions.rewind(partition, batch.firstOffset);
     return "retry";
   };
-  return { ...options, onError: decide };
 }

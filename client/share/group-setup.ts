@@ -19,10 +19,12 @@ const groupResourceType = 32;
 /** A warning must not keep a member from its records for long. */
 const briefly = { timeoutMs: 5000 };
 const spreadPauseMs = 20;
+const unspreadWarning =
+  "a broker does not have these settings of the share group yet, so its partitions may start elsewhere or deliver aborted records";
 
 export class GroupSetup {
-  /** Kafka's defaults, until the group's settings or a response say more. */
-  limits: DeliveryLimits = { deliveryCountMax: 5, hasDeadLetters: false };
+  /** Until the group's settings or a response say more, any release may be the one that loses the record. */
+  limits: DeliveryLimits = { deliveryCountMax: 0, hasDeadLetters: false };
   readonly #client: ClientOptions;
   readonly #cluster: ClusterClient;
   readonly #options: ResolvedShareOptions;
@@ -85,7 +87,10 @@ export class GroupSetup {
         `the options need ${asked.join("=")} in the settings of the share group ${groupId}, which could not be stored: ${refusal.message}. Give this user the permission AlterConfigs on the group, or let an administrator store the setting, and omit the option`,
         refusal,
       );
-    if (refusal === null && changes.length > 0) await this.#untilSpread(admin, wanted, signal);
+    // Settings that are there already may have been stored a moment ago, by a member that starts at the same time.
+    const found = [...(this.#own ?? [])].filter(([name]) => name === startSetting || name === isolationSetting);
+    const needed = new Map([...found, ...(refusal === null ? wanted : [])]);
+    if (needed.size > 0) await this.#untilSpread(admin, needed, signal);
     const reason = lacksIsolation ? (unread ?? refusal) : null;
     if (reason !== null)
       this.#cluster.context.programLogger.warn(
@@ -96,7 +101,7 @@ export class GroupSetup {
 
   /** A leader that has not learnt the settings yet would choose the wrong start, and for good. */
   async #untilSpread(admin: Admin, wanted: ReadonlyMap<string, string>, signal: AbortSignal): Promise<void> {
-    const { clock, deadlines } = this.#cluster.context;
+    const { clock, deadlines, programLogger } = this.#cluster.context;
     const resourceName = this.#options.groupId;
     const resources = [{ resourceType: groupResourceType, resourceName, configurationKeys: [...wanted.keys()] }];
     const endMs = clock.monotonicMs() + briefly.timeoutMs;
@@ -113,7 +118,14 @@ export class GroupSetup {
     // A broker that does not respond reads the settings before it leads a partition again.
     await Promise.allSettled(
       nodes.map(async ({ nodeId }) => {
-        while (!(await hasLearnt(nodeId)) && clock.monotonicMs() < endMs) await deadlines.sleep(spreadPauseMs, signal);
+        while (!(await hasLearnt(nodeId))) {
+          if (clock.monotonicMs() >= endMs)
+            return programLogger.warn(
+              { groupId: resourceName, nodeId, ...Object.fromEntries(wanted) },
+              unspreadWarning,
+            );
+          await deadlines.sleep(spreadPauseMs, signal);
+        }
       }),
     );
   }

@@ -5,13 +5,14 @@ import { startCluster } from "@blumfeld/testing/support/test-cluster.ts";
 import { expect, onTestFinished, test } from "vitest";
 import type { ShareConsumerOptions } from "./options.ts";
 import { ShareConsumer } from "./share-consumer.ts";
+import type { ShareMessage } from "./share-message.ts";
 import type { ShareRunOptions } from "./share-run.ts";
 
-async function newQueue() {
+async function newQueue(partitions = 3) {
   const cluster = await startCluster({ properties: { "group.share.partition.max.record.locks": 100 } });
   onTestFinished(() => cluster[Symbol.asyncDispose]());
   const admin = cluster.admin();
-  await admin.createTopics([{ name: "jobs", partitions: 3 }]);
+  await admin.createTopics([{ name: "jobs", partitions }]);
   const work = (workMs: number) => sleep(cluster.clientOptions.ports!.timers!, workMs);
   const pass = (ms: number) => cluster.clock.until(work(ms));
   const stops: (() => Promise<void>)[] = [];
@@ -120,4 +121,21 @@ test("a job without attempts left is rejected only if the group has a dead-lette
   await pass(4000);
   await stopAll();
   expect(await cluster.admin().listOffsets([{ ...place, spec: "latest" }])).toMatchObject([{ offset: 1 }]);
+});
+
+test("a backlog in one partition does not keep the jobs of another waiting", async () => {
+  const { cluster, pass, send, start, stopAll, work } = await newQueue(2);
+  await send(50);
+  await cluster.producer().send(Array.from({ length: 50 }, () => ({ topic: "jobs", partition: 1, value: "job" })));
+  const partitions: number[] = [];
+  async function eachMessage(message: ShareMessage): Promise<void> {
+    partitions.push(message.partition);
+    // This makes a request between every two fetches.
+    await message.renew();
+    await work(200);
+  }
+  start({ eachMessage });
+  while (partitions.length < 10) await pass(200);
+  await stopAll();
+  expect(partitions.slice(0, 10).filter((partition) => partition === 1)).toHaveLength(5);
 });

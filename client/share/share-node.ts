@@ -6,7 +6,7 @@ import { ApiKey, ErrorCode, type RequestInitOf, type ResponseOf } from "@blumfel
 import { callObserver } from "../base/callbacks.ts";
 import { errorFromCode, KafkaError } from "../base/errors.ts";
 import type { ClusterClient } from "../connection/cluster-client.ts";
-import { Acknowledgements } from "./acknowledgements.ts";
+import { type AcknowledgementBatch, Acknowledgements } from "./acknowledgements.ts";
 import type { AcknowledgementOutcome, ResolvedShareOptions } from "./options.ts";
 
 export interface SharePartition {
@@ -18,6 +18,7 @@ export interface SharePartition {
 export type ShareFetchAnswer = ResponseOf<typeof ApiKey.ShareFetch>;
 type Topics = RequestInitOf<typeof ApiKey.ShareFetch>["topics"];
 type Acked = SharePartition & { readonly offsets: readonly number[]; readonly isUnreported?: boolean };
+type Taken = Acked & { readonly batches: readonly AcknowledgementBatch[] };
 type Pending = { readonly where: SharePartition; readonly acks: Acknowledgements; readonly isUnreported?: boolean };
 
 /** What one fetch asks for. */
@@ -32,7 +33,7 @@ export interface ShareAsk {
 interface Sending {
   readonly isRenewAck?: boolean;
   readonly isGivingBack?: boolean;
-  readonly isBesideFetch?: boolean;
+  readonly besideFetch?: { onFailed(): void };
   readonly timeoutMs?: number | undefined;
 }
 
@@ -86,7 +87,7 @@ export class ShareNode {
   acknowledgementsOf(where: SharePartition, mayHaveExpired = false): Acknowledgements {
     // The request starts in a later turn, so it takes the acknowledgements that the caller is about to add.
     if (mayHaveExpired && this.#doubtful.size === 0)
-      this.#inBackground(this.#requests.run(() => this.#acknowledge(this.#doubtful, this.#epoch)));
+      this.#inBackground(this.#requests.run(() => this.#send(takeAll(this.#doubtful), this.#epoch)));
     const entries = mayHaveExpired ? this.#doubtful : this.#pending;
     const key = shareKey(where);
     let entry = entries.get(key);
@@ -106,7 +107,7 @@ export class ShareNode {
       // Acknowledgements for partitions that are not in this fetch, because they are no longer assigned, are sent first, in a request of their own.
       const wanted = new Map(targets.map((target) => [shareKey(target), target]));
       if (this.#epoch !== epochInitial && [...this.#pending.keys()].some((key) => !wanted.has(key)))
-        await this.#acknowledge(this.#pending, this.#epoch);
+        await this.#send(takeAll(this.#pending), this.#epoch);
       this.#isFetchSent = true;
       try {
         return await this.#fetch(wanted, ask);
@@ -133,16 +134,23 @@ export class ShareNode {
   giveBack(where: SharePartition, offsets: readonly number[]): void {
     const acks = new Acknowledgements();
     for (const offset of offsets) acks.set(offset, "release");
-    const list = [{ where, acks, isUnreported: true }];
-    this.#inBackground(
-      this.#soon((how) => this.#sendAcknowledgements(list, this.#epoch, { ...how, isGivingBack: true })),
-    );
+    this.#inBackground(this.#soon(() => [taken({ where, acks, isUnreported: true })], { isGivingBack: true }));
   }
 
   /** Sends a request as early as the broker allows. A fetch may wait long for new records. */
-  #soon(send: (how: Sending) => Promise<void>): Promise<void> {
-    const isBesideFetch = this.knowsWorkers && this.#isFetchSent && this.#epoch !== epochInitial;
-    return (isBesideFetch ? this.#besideFetch : this.#requests).run(() => send({ isBesideFetch }));
+  async #soon(take: () => readonly Taken[], how: Sending = {}): Promise<void> {
+    const inSession = (takeNow: typeof take) => this.#requests.run(() => this.#send(takeNow(), this.#epoch, how));
+    if (!this.knowsWorkers || !this.#isFetchSent || this.#epoch === epochInitial) return inSession(take);
+    let resent: Promise<void> | undefined;
+    await this.#besideFetch.run(async () => {
+      const entries = take();
+      const onFailed = (): void => {
+        // The other connection may fail while the session lives. Its finished jobs would then be repeated.
+        resent = inSession(() => entries);
+      };
+      await this.#send(entries, this.#epoch, { ...how, besideFetch: { onFailed } });
+    });
+    await resent;
   }
 
   /** Sends the acknowledgements although the program has not asked for it. */
@@ -157,7 +165,7 @@ export class ShareNode {
 
   #sendPending(): Promise<void> {
     if (!this.hasAcknowledgements) return Promise.resolve();
-    return this.#soon((how) => this.#acknowledge(this.#pending, this.#epoch, how));
+    return this.#soon(() => takeAll(this.#pending));
   }
 
   /**
@@ -169,7 +177,7 @@ export class ShareNode {
       const acks = new Acknowledgements();
       for (const offset of offsets()) acks.set(offset, "renew");
       if (acks.isEmpty) return;
-      await this.#sendAcknowledgements([{ where, acks, isUnreported: true }], this.#epoch, { isRenewAck: true });
+      await this.#send([taken({ where, acks, isUnreported: true })], this.#epoch, { isRenewAck: true });
     });
   }
 
@@ -177,7 +185,7 @@ export class ShareNode {
     return this.#requests.run(async () => {
       const acks = new Acknowledgements();
       acks.set(offset, "renew");
-      await this.#sendAcknowledgements([{ where, acks }], this.#epoch, { isRenewAck: true });
+      await this.#send([taken({ where, acks })], this.#epoch, { isRenewAck: true });
     });
   }
 
@@ -185,12 +193,14 @@ export class ShareNode {
   async close(): Promise<void> {
     // A worker's first fetch may be acquiring records, and a closed connection would count as their delivery.
     if (this.#epoch === epochInitial && !this.#isWorker) return;
-    if (this.#cluster.readyConnection(this.nodeId, "fetch") === null) return this.#reset();
+    if (!this.#cluster.isConnected(this.nodeId, "fetch")) return this.#reset();
+    // What fails there is sent again in the session, which must not have ended by then.
+    await this.#besideFetch.settled();
     await this.#requests.run(async () => {
       await this.#besideFetch.settled();
       if (this.#epoch === epochInitial) return;
       // A failure is reported with the acknowledgements, and the session ends with its connection.
-      await this.#acknowledge(this.#pending, epochFinal, { timeoutMs: closeMsMax }).catch(() => {});
+      await this.#send(takeAll(this.#pending), epochFinal, { timeoutMs: closeMsMax }).catch(() => {});
     });
   }
 
@@ -236,22 +246,16 @@ export class ShareNode {
     }
   }
 
-  #acknowledge(pending: Map<string, Pending>, epoch: number, how: Sending = {}): Promise<void> {
-    // An earlier request may have taken them all.
-    if (pending.size === 0 && epoch !== epochFinal) return Promise.resolve();
-    const entries = [...pending.values()];
-    pending.clear();
-    return this.#sendAcknowledgements(entries, epoch, how);
-  }
-
-  async #sendAcknowledgements(
-    list: readonly Pending[],
+  /** Sends acknowledgements in a request of their own. */
+  async #send(
+    entries: readonly Taken[],
     epoch: number,
-    { isBesideFetch = false, isGivingBack = false, isRenewAck = false, timeoutMs }: Sending,
+    { besideFetch, isGivingBack = false, isRenewAck = false, timeoutMs }: Sending = {},
   ): Promise<void> {
-    const taken = list.map(({ acks, isUnreported, where }) => ({ where, isUnreported, ...acks.take() }));
-    const entries = taken.map(({ isUnreported, offsets, where }): Acked => ({ ...where, offsets, isUnreported }));
-    const topics = byTopic(taken.map((one) => ({ ...one.where, batches: one.batches }))).map(([topicId, all]) => ({
+    // An earlier request may have taken them all.
+    if (entries.length === 0 && epoch !== epochFinal) return;
+    const isBesideFetch = besideFetch !== undefined;
+    const topics = byTopic(entries).map(([topicId, all]) => ({
       topicId,
       partitions: all.map(({ batches, partition }) => ({
         partitionIndex: partition,
@@ -285,8 +289,10 @@ export class ShareNode {
       });
       if (refusal !== null) throw refusal;
     } catch (error) {
-      if (!(error instanceof AcknowledgementRefused)) this.#onFailure(entries, error, isBesideFetch);
-      throw error instanceof AcknowledgementRefused ? error.refusal : error;
+      if (error instanceof AcknowledgementRefused) throw error.refusal;
+      if (besideFetch !== undefined) return besideFetch.onFailed();
+      this.#onFailure(entries, error);
+      throw error;
     }
   }
 
@@ -297,10 +303,10 @@ export class ShareNode {
     for (const target of wanted) {
       const pending = this.#pending.get(shareKey(target));
       this.#pending.delete(shareKey(target));
-      const taken = pending?.acks.take();
-      if (taken !== undefined) entries.push({ ...target, offsets: taken.offsets });
-      if (isNew || taken !== undefined || !this.#known.has(shareKey(target)))
-        named.push({ ...target, batches: taken?.batches ?? [] });
+      const entry = pending === undefined ? undefined : taken(pending);
+      if (entry !== undefined) entries.push(entry);
+      if (isNew || entry !== undefined || !this.#known.has(shareKey(target)))
+        named.push({ ...target, batches: entry?.batches ?? [] });
     }
     const topics = byTopic(named).map(([topicId, list]) => ({
       topicId,
@@ -329,10 +335,10 @@ export class ShareNode {
    * Call this when the session is lost, or when it is unknown whether the request was carried out. Reports the error for the request's acknowledgements, and
    * makes the next request start a new session.
    */
-  #onFailure(entries: readonly Acked[], error: unknown, isBesideFetch = false): void {
+  #onFailure(entries: readonly Acked[], error: unknown): void {
     if (!(error instanceof KafkaError)) return;
     // If the broker is too old for renewals, no request was sent, so the session is intact.
-    if (error.code !== "UNSUPPORTED_VERSION" && !isBesideFetch) this.#reset();
+    if (error.code !== "UNSUPPORTED_VERSION") this.#reset();
     for (const { isUnreported, offsets, partition, topic } of entries)
       if (offsets.length > 0 && !isUnreported) this.#report({ topic, partition, offsets, error });
   }
@@ -381,6 +387,17 @@ class AcknowledgementRefused extends Error {
     super(refusal.message);
     this.refusal = refusal;
   }
+}
+
+function taken({ acks, isUnreported, where }: Pending): Taken {
+  return { ...where, isUnreported, ...acks.take() };
+}
+
+/** Empties the map. */
+function takeAll(pending: Map<string, Pending>): Taken[] {
+  const entries = [...pending.values()].map(taken);
+  pending.clear();
+  return entries;
 }
 
 async function firstFailure(earlier: Promise<Error | null> | null, sent: Promise<void>): Promise<Error | null> {
