@@ -139,3 +139,17 @@ test("a backlog in one partition does not keep the jobs of another waiting", asy
   await stopAll();
   expect(partitions.slice(0, 10).filter((partition) => partition === 1)).toHaveLength(5);
 });
+
+test("an acknowledgement that fails beside the fetch is sent again, so its job is not repeated", async () => {
+  const { cluster, pass, send, start, stopAll, work } = await newQueue();
+  const outcomes: unknown[] = [];
+  const onAcknowledged: ShareConsumerOptions["onAcknowledged"] = ({ error, offsets }) =>
+    outcomes.push([offsets, error]);
+  start({ concurrency: 2, eachMessage: () => work(200) }, { onAcknowledged, fetchWaitMsMax: 1000 });
+  await pass(3100);
+  const fault = cluster.fault.disconnect({ api: "ShareAcknowledge" });
+  await send(1);
+  await pass(2000);
+  expect([fault.struckCount, outcomes]).toEqual([1, [[[0], null]]]);
+  await stopAll();
+});
