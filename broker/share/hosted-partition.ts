@@ -17,7 +17,7 @@ import type { Partition } from "../partition/partition.ts";
 import type { BrokerParts } from "../parts.ts";
 import type { DeadLetterTopics } from "./dead-letter-topics.ts";
 import { DeadLetterWriter } from "./dead-letter-writer.ts";
-import type { Worker } from "./share-session.ts";
+import type { Leaving } from "./share-session.ts";
 
 export interface HostedParts extends Pick<BrokerParts, "clock" | "timers" | "logger"> {
   readonly shares: ShareCoordinator;
@@ -167,11 +167,13 @@ export class HostedSharePartition {
     return outcome.transition === null ? ErrorCode.NONE : this.persist(outcome.transition);
   }
 
-  releaseMember(memberId: string, crashed: Worker | null = null): void {
+  releaseMember(memberId: string, leaving: Leaving = "uncounted"): void {
     const { state } = this;
     if (state === null) return;
-    const transition =
-      crashed === null ? state.releaseMember(memberId) : state.releaseCrashed(memberId, this.limits, crashed.setsAside);
+    let transition: ShareTransition | null;
+    if (leaving === "uncounted") transition = state.releaseMember(memberId);
+    else if (leaving === "counted") transition = state.releaseCounted(memberId, this.limits);
+    else transition = state.releaseCrashed(memberId, this.limits, leaving.setsAside);
     if (transition !== null) void this.persist(transition);
   }
 

@@ -4,7 +4,7 @@ import type { Uuid } from "@blumfeld/core/base";
 import { type ShareKey, shareKeyText } from "@blumfeld/core/coordinator";
 import type { BrokerParts } from "../parts.ts";
 import { type HostedParts, HostedSharePartition } from "./hosted-partition.ts";
-import type { Worker } from "./share-session.ts";
+import type { Leaving } from "./share-session.ts";
 
 export class HostedSharePartitions {
   private readonly parts: HostedParts & Pick<BrokerParts, "partitions" | "metadata">;
@@ -42,9 +42,9 @@ export class HostedSharePartitions {
   }
 
   /** Releases a leaving member's records. It may still have some in partitions that its session no longer contains. */
-  releaseMember(groupId: string, memberId: string, crashed: Worker | null): void {
+  releaseMember(groupId: string, memberId: string, leaving: Leaving): void {
     for (const hosted of this.hosted.values())
-      if (hosted.key.groupId === groupId) hosted.releaseMember(memberId, crashed);
+      if (hosted.key.groupId === groupId) hosted.releaseMember(memberId, leaving);
   }
 
   /** Forgets the group's share partitions of these topics; null: of all topics. Call this when their state is reset. */

@@ -44,7 +44,7 @@ export class ShareBroker {
     this.hosted = new HostedSharePartitions({ ...parts, shares, deadLetterTopics: new DeadLetterTopics(parts) });
     this.sessions = new ShareSessionCache(
       () => shares.config.sessionCountMax,
-      ({ groupId, memberId }, crashed) => this.hosted.releaseMember(groupId, memberId, crashed),
+      ({ groupId, memberId }, leaving) => this.hosted.releaseMember(groupId, memberId, leaving),
     );
   }
 

@@ -13,6 +13,9 @@ export interface Worker {
   readonly setsAside: boolean;
 }
 
+/** Whether the deliveries of an ended session's records count. A worker stands for its crash. */
+export type Leaving = "uncounted" | "counted" | Worker;
+
 export class ShareSession {
   readonly groupId: string;
   readonly memberId: string;
@@ -30,6 +33,11 @@ export class ShareSession {
     this.groupId = groupId;
     this.memberId = memberId;
     this.connection = connection;
+  }
+
+  /** Kafka counts the deliveries even then. Programs of our own client rely on a `close` that loses no record. */
+  get cleanLeaving(): Leaving {
+    return this.connection.clientSoftwareName === "blumfeld" ? "uncounted" : "counted";
   }
 
   add(item: ShareSessionItem): void {
@@ -66,9 +74,9 @@ export class ShareSessionCache {
   private readonly sessions = new Map<string, ShareSession>();
   private readonly countMax: () => number;
   /** Called when a session ends: the records that its member had acquired are released. */
-  private readonly onEnd: (session: ShareSession, crashed: Worker | null) => void;
+  private readonly onEnd: (session: ShareSession, leaving: Leaving) => void;
 
-  constructor(countMax: () => number, onEnd: (session: ShareSession, crashed: Worker | null) => void) {
+  constructor(countMax: () => number, onEnd: (session: ShareSession, leaving: Leaving) => void) {
     this.countMax = countMax;
     this.onEnd = onEnd;
   }
@@ -83,7 +91,7 @@ export class ShareSessionCache {
     if (before !== undefined) this.end(before);
     if (this.sessions.size >= this.countMax()) return ErrorCode.SHARE_SESSION_LIMIT_REACHED;
     const session = new ShareSession(groupId, memberId, connection);
-    session.forgetClose = connection.whenClosed(() => this.end(session, session.worker));
+    session.forgetClose = connection.whenClosed(() => this.end(session, session.worker ?? "counted"));
     this.sessions.set(keyOf(groupId, memberId), session);
     return session;
   }
@@ -104,12 +112,12 @@ export class ShareSessionCache {
     return this.sessions.get(keyOf(groupId, memberId)) ?? null;
   }
 
-  end(session: ShareSession, crashed: Worker | null = null): void {
+  end(session: ShareSession, leaving = session.cleanLeaving): void {
     const key = keyOf(session.groupId, session.memberId);
     if (this.sessions.get(key) !== session) return;
     this.sessions.delete(key);
     session.forgetClose();
-    this.onEnd(session, crashed);
+    this.onEnd(session, leaving);
   }
 }
 

@@ -148,7 +148,8 @@ export function checkedNumber(
   if (value === undefined) return fallback;
   if (!Number.isInteger(value) || value < minimum || value > maximum) {
     const bound = maximum === Number.MAX_SAFE_INTEGER ? `${minimum} or more` : `${minimum} to ${maximum}`;
-    throw clientError("CLIENT_INVALID_OPTION", `${name}=${value} is not an integer of ${bound}`);
+    const shown = typeof value === "string" ? `"${value}"` : value;
+    throw clientError("CLIENT_INVALID_OPTION", `${name}=${shown} is not an integer of ${bound}`);
   }
   return value;
 }

@@ -77,7 +77,8 @@ export class FailedMessages {
    * topic as many as the first of `topics`. Returns the retry topics.
    */
   async open(topics: readonly string[], hasOffsetCopies = false): Promise<string[]> {
-    const { deadLetter, hasTopics } = this.#retry;
+    const { deadLetter, hasTopics, warnings } = this.#retry;
+    for (const warning of warnings) this.#logger.warn({ groupId: this.#groupId }, warning);
     if (hasTopics)
       for (const topic of topics)
         this.#retryTopicsOf(topic).forEach((name, at) => void this.#retryTopics.set(name, { topic, number: at + 1 }));

@@ -1,5 +1,6 @@
 // Settings for failed messages: how often and after which delays they are retried, and where they go after the last attempt.
 
+import { nearestName } from "@blumfeld/core/model/settings";
 import { clientError } from "../base/errors.ts";
 import { checkedNumber } from "../connection/options.ts";
 
@@ -45,9 +46,23 @@ export interface ResolvedRetry {
   readonly deadLetter: string | null;
   readonly isRetriable: (error: unknown) => boolean | Promise<boolean>;
   readonly hasTopics: boolean;
+  readonly warnings: readonly string[];
 }
 
 const delaysDefault = [1000, 10_000, 60_000];
+
+const retryOptionNames = ["attempts", "delays", "deadLetter", "isRetriable", "topics", "redelivery"];
+
+/** These are no errors, because earlier releases have accepted such options. */
+function warningsOf(options: RetryOptions): string[] {
+  const known = `retry is an object with ${retryOptionNames.join(", ")}`;
+  if (typeof options !== "object") return [`retry=${options} means the default retries; ${known}`];
+  const unknown = Object.keys(options).filter((name) => !retryOptionNames.includes(name));
+  return unknown.map((name) => {
+    const near = nearestName(name, retryOptionNames);
+    return `the option retry.${name} has no effect; ${near === null ? known : `did you mean ${near}?`}`;
+  });
+}
 
 export function resolveRetry(options: RetryOptions): ResolvedRetry {
   const delays = options.delays ?? delaysDefault;
@@ -64,6 +79,7 @@ export function resolveRetry(options: RetryOptions): ResolvedRetry {
     deadLetter: deadLetter ?? null,
     isRetriable: options.isRetriable ?? (() => true),
     hasTopics: options.topics ?? false,
+    warnings: warningsOf(options),
   };
 }
 

@@ -153,3 +153,22 @@ test("an acknowledgement that fails beside the fetch is sent again, so its job i
   expect([fault.struckCount, outcomes]).toEqual([1, [[[0], null]]]);
   await stopAll();
 });
+
+test("a job that its handler releases every time ends in the dead-letter topic", async () => {
+  const { admin, pass, send, start, stopAll } = await newQueue(1);
+  await send(1);
+  const deliveryCounts: number[] = [];
+  start({
+    retry: { deadLetter: "jobs.dead" },
+    eachMessage(message) {
+      deliveryCounts.push(message.deliveryCount);
+      message.release();
+    },
+  });
+  await pass(4000);
+  await stopAll();
+  expect(deliveryCounts).toEqual([1, 2, 3, 4, 5]);
+  expect(await admin.listOffsets([{ topic: "jobs.dead", partition: 0, spec: "latest" }])).toMatchObject([
+    { offset: 1 },
+  ]);
+});

@@ -188,7 +188,7 @@ export class ShareConsumer implements AsyncIterable<ShareMessage>, AsyncDisposab
     const concurrency = checkedNumber("concurrency", options.concurrency, 1, 1);
     const { clock, deadlines, programLogger: logger } = this.#cluster.context;
     // No job waits behind a retry here, and nobody would read retry topics.
-    const retry = options.retry === undefined ? null : resolveRetry({ ...options.retry, topics: false });
+    const retry = options.retry === undefined ? null : { ...resolveRetry(options.retry ?? {}), hasTopics: false };
     const { groupId } = this.#options;
     const failed =
       retry === null ? null : new FailedMessages(clientOptionsOf(this.#given), retry, groupId, () => clock.wallMs());
@@ -277,6 +277,7 @@ export class ShareConsumer implements AsyncIterable<ShareMessage>, AsyncDisposab
 
   #acknowledge(message: ShareMessage, type: "accept" | "release" | "reject"): void {
     const held = this.#heldOf(message);
+    if (type === "release" && this.#runner?.takesRelease(message) === true) return;
     this.#held.delete(message);
     held.node.acknowledgementsOf(held.where, this.#keeper.isAtRisk(held)).set(message.offset, type);
     this.#supply?.onAcknowledged();

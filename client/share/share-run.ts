@@ -45,6 +45,12 @@ export interface ShareRunOptions {
 export function checkShareRunOptions(options: ShareRunOptions): void {
   checkHandlers({ eachMessage: options.eachMessage ?? "undefined", onError: options.onError });
   const name = ["database", "transaction"].find((one) => Reflect.get(options, one) !== undefined);
+  const orderBy: unknown = Reflect.get(options, "orderBy") ?? "none";
+  if (orderBy !== "none")
+    throw clientError(
+      "CLIENT_INVALID_OPTION",
+      `orderBy=${orderBy} needs a Consumer, because a share group keeps no order`,
+    );
   if (name !== undefined)
     throw clientError("CLIENT_INVALID_OPTION", `the option ${name} of run needs a Consumer instead of a ShareConsumer`);
 }
@@ -59,6 +65,8 @@ export type Jobs = Pick<JobSupply, "clear" | "giveBack" | "isHeld" | "limits" | 
 
 /** No job is acquired while those that wait for a retry keep this much in memory. Each keeps its whole response. */
 const waitingBytesMax = 256 * mebibyte;
+const crashText = "its worker has crashed or frozen while it ran alone";
+const releaseText = "was released or interrupted in its last delivery";
 
 class ShareCall extends HandlerContext implements RunningCall {
   readonly message: ShareMessage;
@@ -86,6 +94,8 @@ export class ShareRunner extends HandlerRun<ShareCall> {
   readonly #inHand = new Set<ShareMessage>();
   /** The messages that the end of the run has interrupted. They return to the group when the run is over. */
   readonly #interrupted: ShareMessage[] = [];
+  /** The messages that handlers have released in their last delivery. They go to the dead-letter topic instead. */
+  readonly #released = new Set<ShareMessage>();
   /** For each block of memory, how many waiting messages lie in it. */
   readonly #waitingCounts = new Map<ArrayBufferLike, number>();
   #waitingBytes = 0;
@@ -126,6 +136,30 @@ export class ShareRunner extends HandlerRun<ShareCall> {
       if (lost.has(call.message)) call.abort(new Error("the message has lost its lock, so another member may have it"));
   }
 
+  /** Call this when the program releases a message. Returns true if the run keeps it, because the broker would drop it. */
+  takesRelease(message: ShareMessage): boolean {
+    if (!this.#inHand.has(message) || !this.#isLastDelivery(message)) return false;
+    if (this.#options.retry?.deadLetter === undefined) this.#warnOfLoss(message);
+    else this.#released.add(message);
+    return this.#released.has(message);
+  }
+
+  /** Whether the broker drops the message if this delivery counts. */
+  #isLastDelivery({ deliveryCount }: ShareMessage): boolean {
+    const { deliveryCountMax, hasDeadLetters } = this.#jobs.limits;
+    return !hasDeadLetters && deliveryCountMax > 0 && deliveryCount >= deliveryCountMax;
+  }
+
+  #warnOfLoss({ deliveryCount, offset, partition, topic }: ShareMessage): void {
+    const text = `the broker gives up a job after ${deliveryCount} deliveries; set retry.deadLetter to keep such jobs`;
+    this.#host.logger.warn({ topic, partition, offset }, text);
+  }
+
+  /** Whether the run has yet to decide about the message. */
+  #isOpen(message: ShareMessage): boolean {
+    return this.#jobs.isHeld(message) && !this.#released.has(message);
+  }
+
   get #freeCount(): number {
     return this.#isIsolating ? 0 : this.concurrency - this.running.length;
   }
@@ -152,8 +186,8 @@ export class ShareRunner extends HandlerRun<ShareCall> {
     const suspicion = this.#jobs.suspicionOf(message);
     const isSetAside = suspicion === "culprit" && this.#options.retry?.deadLetter !== undefined;
     try {
-      if (isSetAside) await this.#setAside(message);
-      for (let calls = 1; this.#jobs.isHeld(message); calls++) {
+      if (isSetAside && !this.isStopping) await this.#setAside(message, message.deliveryCount - 1, crashText);
+      for (let calls = 1; this.#isOpen(message); calls++) {
         // Nothing may be awaited between this check and the call, or a retry and a new message could both pass it.
         while (!this.isStopping && this.#freeCount === 0) await this.changed();
         if (this.isStopping || !this.#jobs.isHeld(message)) break;
@@ -164,24 +198,29 @@ export class ShareRunner extends HandlerRun<ShareCall> {
     } catch (error) {
       this.fail(error);
     }
-    if (this.#jobs.isHeld(message)) this.#jobs.giveBack([message]);
+    if (this.#isOpen(message)) this.#jobs.giveBack([message]);
+    // Apache Kafka also counts a delivery that the end of the run has interrupted.
+    if (this.#jobs.isHeld(message) && this.#isLastDelivery(message)) await this.#keepLast(message);
+    this.#released.delete(message);
     if (this.#jobs.isHeld(message)) this.#interrupted.push(message);
     this.#inHand.delete(message);
     this.notify();
   }
 
-  /** Keeps a job that has crashed its workers, because the broker would give it up after one more crash. */
-  async #setAside(message: ShareMessage): Promise<void> {
-    const count = message.deliveryCount - 1;
-    const error = new Error(
-      `the job was delivered ${count} times, and its worker has crashed or frozen while it ran alone`,
-    );
-    while (!this.isStopping && this.#jobs.isHeld(message)) {
+  async #keepLast(message: ShareMessage): Promise<void> {
+    if (this.#options.retry?.deadLetter === undefined) return this.#warnOfLoss(message);
+    await this.#setAside(message, message.deliveryCount, releaseText).catch((error: unknown) => this.fail(error));
+  }
+
+  /** Writes a job to the dead-letter topic, because the broker would give it up after this delivery. */
+  async #setAside(message: ShareMessage, count: number, reason: string): Promise<void> {
+    const error = new Error(`the job was delivered ${count} times, and ${reason}`);
+    do {
       const fate = await this.#failed!.setAside(message, error, count);
       if (typeof fate === "object") await this.#wait(message, fate.retryAfterMs);
       else if (fate !== "done") return;
       else if (this.#jobs.isHeld(message)) message.accept();
-    }
+    } while (!this.isStopping && this.#jobs.isHeld(message));
   }
 
   async #wait(message: ShareMessage, delayMs: number): Promise<void> {
@@ -216,25 +255,24 @@ export class ShareRunner extends HandlerRun<ShareCall> {
 
   /** Calls the handler once. If it has to be called again for this message, resolves with the number of milliseconds until then; otherwise with null. */
   readonly #call = this.scope.mark(async (message: ShareMessage, calls: number): Promise<number | null> => {
-    const jobs = this.#jobs;
     const call = new ShareCall(message, this.#host.client);
     const beganMs = this.#host.nowMs();
     this.running.push(call);
     try {
       await this.#options.eachMessage(message, call);
-      if (!call.mayHaveGivenUp && jobs.isHeld(message)) message.accept();
+      if (!call.mayHaveGivenUp && this.#isOpen(message)) message.accept();
       return null;
     } catch (error) {
       // Another member may have the message by now, the handler may have acknowledged it, or the run has failed.
-      if (!jobs.isHeld(message) || call.isAborted) return null;
+      if (!this.#isOpen(message) || call.isAborted) return null;
       const outcome = await this.decide(() => this.#ask(error, message, calls), error, calls);
       if (typeof outcome === "object") return outcome.retryAfterMs;
-      if (!jobs.isHeld(message)) return null;
+      if (!this.#isOpen(message)) return null;
       if (outcome === "skip") message.accept();
       else if (this.#mayRelease(message)) message.release();
       return null;
     } finally {
-      jobs.pace.onJob(this.#host.nowMs() - beganMs);
+      this.#jobs.pace.onJob(this.#host.nowMs() - beganMs);
       this.onCallEnded(call);
       this.notify();
     }
@@ -245,7 +283,7 @@ export class ShareRunner extends HandlerRun<ShareCall> {
     const askProgram = (): FailureDecision | Promise<FailureDecision> => {
       if (onError !== undefined) return onError(error, message, message.deliveryCount - 1 + calls);
       if (this.#failed === null || !this.#jobs.limits.hasDeadLetters) return "stop";
-      if (this.#jobs.isHeld(message)) message.reject();
+      if (this.#isOpen(message)) message.reject();
       return "skip";
     };
     // Earlier deliveries are no attempts, because another job may have ended them.

@@ -192,6 +192,11 @@ export class SharePartition {
         break;
       }
       let last = Math.min(run.last, lastBatch.last);
+      if (ask.isWorker !== true && run.deliveryCount >= throttledFrom(limits)) {
+        const throttledLast = first + throttledCount(run, batches, first, limits) - 1;
+        if (count === 0) spans.push({ first, last: Math.min(last, throttledLast, first + recordCountMax - 1) });
+        break;
+      }
       const strictLast = first + (recordCountMax - count) - 1;
       if (last > strictLast) last = isStrict ? strictLast : Math.min(last, batchEndOf(batches, strictLast));
       spans.push({ first, last });
@@ -282,6 +287,15 @@ export class SharePartition {
   releaseMember(memberId: string): ShareTransition | null {
     if (this.runs.heldCount(memberId) === 0) return null;
     return this.release((run) => run.memberId === memberId, givenBack);
+  }
+
+  /** Releases the records of a member whose share session has ended. As in Kafka, this delivery counts. */
+  releaseCounted(memberId: string, limits: SharePartitionLimits): ShareTransition | null {
+    if (this.runs.heldCount(memberId) === 0) return null;
+    return this.release(
+      (run) => run.memberId === memberId,
+      ({ deliveryCount }) => changeFor(acknowledgeTypes.release, deliveryCount, limits),
+    );
   }
 
   /** Releases the records of a worker whose connection has ended without a word. Any of them may have caused that. */
@@ -436,6 +450,23 @@ function spansOf({ batches }: ShareTransition): OffsetSpan[] {
  */
 function isolatedFrom({ deliveryCountMax }: SharePartitionLimits): number {
   return deliveryCountMax >= 5 ? 3 : 2;
+}
+
+/** After this many deliveries, Kafka hands out fewer and fewer records at once, so that a bad one takes few with it. */
+function throttledFrom({ deliveryCountMax }: SharePartitionLimits): number {
+  return Math.max(2, Math.ceil(deliveryCountMax / 2));
+}
+
+/** Each further delivery has half as many records of the batch, and the last one has a single record. */
+function throttledCount(
+  run: Run,
+  batches: readonly OffsetSpan[],
+  offset: number,
+  limits: SharePartitionLimits,
+): number {
+  const batch = batches.find(({ last }) => last >= offset)!;
+  if (run.deliveryCount + 1 >= limits.deliveryCountMax) return 1;
+  return Math.max(1, (batch.last - batch.first + 1) >> (run.deliveryCount - throttledFrom(limits) + 1));
 }
 
 /** Whether a suspect has been delivered alone before, and this delivery is its last. */

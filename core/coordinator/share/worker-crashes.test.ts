@@ -4,13 +4,13 @@ import { SharePartition, type ShareTransition, suspicions } from "./share-partit
 
 const names = Object.keys(suspicions);
 
-function partitionWith(deliveryCountMax: number) {
+function partitionWith(deliveryCountMax: number, last = 2) {
   const limits = { recordLockCountMax: 100, recordLockMs: 1000, deliveryCountMax };
   const share = new SharePartition(null, 0);
   const ask = {
     memberId: "m",
     fetchOffset: 0,
-    batches: [{ first: 0, last: 2 }],
+    batches: [{ first: 0, last }],
     recordCountMax: 9,
     batchRecordCount: 9,
   };
@@ -29,6 +29,7 @@ function partitionWith(deliveryCountMax: number) {
         .join(),
     crash: (setsAside = false) => confirm(share.releaseCrashed("m", limits, setsAside)),
     freeze: () => confirm(share.expireLocks(limits, 1000)),
+    endSession: () => confirm(share.releaseCounted("m", limits)),
     leave: () => confirm(share.releaseMember("m")),
     release(isGivingBack = false) {
       const outcome = share.acknowledge("m", [{ firstOffset: 0, lastOffset: 2, types: [2] }], limits, 0, isGivingBack);
@@ -78,4 +79,15 @@ test("a culprit outlasts the crash of a worker that was setting it aside", () =>
     ["0-0:3:culprit", []],
     ["0-0:3:culprit", []],
   ]);
+});
+
+// Apache Kafka 4.3 and 4.4 deliver a batch of four records like this.
+test("another member gets fewer records in its last deliveries, each of which counts when its session ends", () => {
+  const partition = partitionWith(5, 3);
+  const deliveries = Array.from({ length: 6 }, () => {
+    const delivery = partition.acquire({ isWorker: false, isStrict: false });
+    partition.endSession();
+    return delivery.replace(":none", "");
+  });
+  expect(deliveries).toEqual(["0-3:1", "0-3:2", "0-3:3", "0-1:4", "0-0:5", "1-1:5"]);
 });

@@ -13,7 +13,7 @@ import {
 } from "@blumfeld/client";
 import { afterAll, test as anyTest, beforeAll, describe, expect } from "vitest";
 import { lineLogger } from "../../support/line-logger.ts";
-import { isOlderKafka, type Subject, startMsMax, startSubject } from "./subject.ts";
+import { isKafka, isOlderKafka, type Subject, startMsMax, startSubject } from "./subject.ts";
 
 const test = anyTest.skipIf(isOlderKafka);
 
@@ -107,7 +107,8 @@ describe.each([
 
   test("without a dead-letter topic, a job without attempts left ends every run, and stays", async () => {
     const { rest, run } = await queueOf("a");
-    for (let start = 0; start < 6; start++)
+    // Apache Kafka counts each of these deliveries to a share group, and gives up after the fifth.
+    for (let start = 0; start < (isKafka ? 4 : 6); start++)
       await expect(run(failingAt("a", ""), { retry: { attempts: 2, delays: [1] } })).rejects.toThrow("a is bad");
     expect(await rest()).toEqual(["a"]);
   });
@@ -133,6 +134,22 @@ describe.each([
     const { deadLetter, rest, run } = await queueOf("a", "b");
     expect(await run(failingAt("a", "b"), { retry: { delays: [600_000], deadLetter } })).toEqual(["b"]);
     expect(await rest()).toContain("a");
+  });
+
+  test("five stops while a job waits for its retry leave it in the queue or as a dead letter", async () => {
+    const { deadLetter, letters, rest, run } = await queueOf("a");
+    const handler: Handler = (_value, _context, stop) => {
+      stop();
+      throw new Error("bad");
+    };
+    for (let start = 0; start < 5; start++) await run(handler, { retry: { delays: [600_000], deadLetter } });
+    expect([await letters(), await rest()]).toEqual(isKafka && Kind === ShareConsumer ? [[["a", 5]], []] : [[], ["a"]]);
+  });
+
+  test("a misspelt option of retry is named", async () => {
+    const { logger, run } = await queueOf("a");
+    await run(failingAt("", "a"), { retry: { deadletter: "dead" } as object });
+    expect(logger.lines.join()).toContain("retry.deadletter has no effect; did you mean deadLetter?");
   });
 
   test.each([

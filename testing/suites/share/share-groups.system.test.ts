@@ -175,18 +175,17 @@ test("released comes again, rejected and accepted do not, renewed stays", async 
   expect((await one.fetch({ waitMs: 300 })).acquired).toEqual([]);
 });
 
-test("a connection that ends gives back what its member had, and the delivery does not count", async () => {
+test("a connection that ends gives back what its member had, and the delivery counts", async () => {
   await prepare("broken");
   await fill("broken", 2);
   const one = await member("broken");
   const other = await member("broken");
   expect((await one.fetchSome()).acquired).toHaveLength(2);
-  // The fetch may wait for longer than the test, and an expired lock would count as a delivery.
   const waiting = other.fetch({ waitMs: 3_600_000 });
   one.connection.reset();
   expect(counts((await waiting).acquired)).toEqual([
-    [0, 1],
-    [1, 1],
+    [0, 2],
+    [1, 2],
   ]);
 });
 

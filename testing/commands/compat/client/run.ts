@@ -10,7 +10,7 @@ export const clientRun = "client";
 const subjects = { kafka: kafkaVersion, "kafka-3.9": olderKafkaVersion } as const;
 /** The tests that start the broker that BLUMFELD_SUBJECT names. */
 const files = [
-  ...["consumer-broker", "retry-broker", "share-broker", "streams-member"].map(
+  ...["consumer-broker", "retry-broker", "run-cases", "share-broker", "streams-member"].map(
     (name) => `testing/suites/client/${name}.system.test.ts`,
   ),
   "testing/suites/client/transactions-broker.system.test.ts",
