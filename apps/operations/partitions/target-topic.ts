@@ -98,7 +98,9 @@ export async function aheadBoundChanges(admin: Admin, source: string, target: st
   if (present?.value !== int64Max) return [];
   const isOwn = wanted?.source === "dynamic-topic";
   return [
-    isOwn ? { name: aheadSetting, operation: "set", value: wanted.value! } : { name: aheadSetting, operation: "delete" },
+    isOwn
+      ? { name: aheadSetting, operation: "set", value: wanted.value! }
+      : { name: aheadSetting, operation: "delete" },
   ];
 }
 
