@@ -36,6 +36,7 @@ import { createHandlers, type HandlerTable } from "./handlers/index.ts";
 import { Healing } from "./healing/healing.ts";
 import { ConnectionLimits } from "./listener/connection-limits.ts";
 import { Listener } from "./listener/listener.ts";
+import type { PublishedPorts } from "./listener/published-ports.ts";
 import type { ClusterAccess } from "./metadata/cluster-access.ts";
 import type { BucketOwnership } from "./ownership/bucket-ownership.ts";
 import { ownedStorage } from "./ownership/owned-storage.ts";
@@ -44,6 +45,7 @@ import { PartitionManager } from "./partition/partition-manager.ts";
 import { registerTopicMetrics } from "./partition/topic-traffic.ts";
 import type { BrokerParts } from "./parts.ts";
 import type { Peers } from "./peers/peers.ts";
+import type { UnreachablePeers } from "./peers/unreachable-peers.ts";
 import { connectionRateOf } from "./quotas/connection-rate.ts";
 import { NodeQuotas } from "./quotas/node-quotas.ts";
 import { CleanedOffsets } from "./replication/cleaned-offsets.ts";
@@ -85,6 +87,8 @@ export interface BrokerOptions {
   readonly loggers?: BrokerLoggers | undefined;
   readonly keyFiles?: KeyFiles | undefined;
   readonly coreLimit?: (() => CoreLimit | null) | undefined;
+  readonly publishedPorts?: PublishedPorts | undefined;
+  readonly unreachablePeers?: UnreachablePeers | undefined;
   readonly meter: Meter;
 }
 
@@ -163,6 +167,7 @@ export class Broker {
       (listener) =>
         new Listener(listener, options.network, this.router, limits, {
           backlog: config.backlog,
+          publishedPorts: options.publishedPorts,
           isReady: () => this.isOpen,
           security: options.listenerSecurity,
           // The broker's total limit for connections does not apply to a listener that only brokers use. If there is only one listener, clients use it too, so

@@ -9,5 +9,6 @@ export * from "./broker.ts";
 export * from "./broker-config.ts";
 export { ownOrigin } from "./controller/requests/controller-requests.ts";
 export * from "./fetch/fetch-session.ts";
+export { PublishedPorts } from "./listener/published-ports.ts";
 export * from "./partition/index.ts";
 export * from "./parts.ts";

@@ -1,5 +1,6 @@
 // Everything that a broker node consists of: its access to clock, disk and network, and its parts. Request handlers and coordinators take what they need from
 // this object.
+
 import type { Clock, Disk, Logger, Meter, Network, Random, Timers, Uuid } from "@blumfeld/core/base";
 import type { LogManager } from "@blumfeld/core/log";
 import type { BrokerLoggers } from "@blumfeld/host/logging";
@@ -18,10 +19,12 @@ import type { DelayedDelivery } from "./delivery/index.ts";
 import type { FetchSessionCache } from "./fetch/fetch-session.ts";
 import type { ResponseBuffers } from "./fetch/response-buffers.ts";
 import type { Healing } from "./healing/healing.ts";
+import type { PublishedPorts } from "./listener/published-ports.ts";
 import type { ClusterAccess } from "./metadata/cluster-access.ts";
 import type { BucketOwnership } from "./ownership/bucket-ownership.ts";
 import type { PartitionManager } from "./partition/partition-manager.ts";
 import type { Peers } from "./peers/peers.ts";
+import type { UnreachablePeers } from "./peers/unreachable-peers.ts";
 import type { CleanedOffsets } from "./replication/cleaned-offsets.ts";
 import type { Replication } from "./replication/replication.ts";
 import type { TieredStorage } from "./tiering/tiered-storage.ts";
@@ -67,5 +70,7 @@ export interface BrokerParts {
   readonly loggers?: BrokerLoggers | undefined;
   readonly keyFiles?: KeyFiles | undefined;
   readonly coreLimit?: (() => CoreLimit | null) | undefined;
+  readonly publishedPorts?: PublishedPorts | undefined;
+  readonly unreachablePeers?: UnreachablePeers | undefined;
   readonly meter: Meter;
 }

@@ -3,7 +3,8 @@ import { hostname } from "node:os";
 import { ApiKey } from "@blumfeld/core/protocol";
 import { WireConnection } from "@blumfeld/testing/support/wire";
 import { expect, test } from "vitest";
-import { startBroker } from "./index.ts";
+import { brokerConfigFrom } from "./broker-config.ts";
+import { configureNode, startBroker } from "./index.ts";
 
 async function advertisedHosts(port: number, host: string): Promise<(string | undefined)[]> {
   const connection = await WireConnection.open(port, host);
@@ -39,4 +40,17 @@ test("without it, all hear the same", async () => {
   const properties = { "advertised.listeners": `PLAINTEXT://${hostname()}:9092` };
   await using broker = await startBroker({ storage: "memory", port: 0, properties });
   expect(new Set(await advertisedHosts(broker.port, "127.0.0.1"))).toEqual(new Set([hostname()]));
+});
+
+test.each([
+  ["1@node-1.nodes:19093", { advertisedHost: "node-1.nodes", advertisedPort: 19_093 }],
+  ["1@localhost:9093", { advertisedHost: hostname(), advertisedPort: null }],
+])("a controller on all addresses with the voter %s announces %j", (voter, announced) => {
+  const properties = {
+    "node.id": 1,
+    listeners: "PLAINTEXT://127.0.0.1:9092,CONTROLLER://0.0.0.0:9093",
+    "controller.quorum.voters": voter,
+  };
+  const { settings } = configureNode({ storage: "memory", properties });
+  expect(brokerConfigFrom(settings, [], "controllers").listeners).toMatchObject([announced]);
 });

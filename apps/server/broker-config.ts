@@ -65,6 +65,12 @@ function listenerBound(settings: BrokerSettings, listener: string, name: string)
 const dialledHost = "auto";
 const everywhere = ["", "0.0.0.0", "::"];
 
+/** This node's entry of `controller.quorum.voters`, unless it could lead no other machine here. */
+function ownVoter({ shape }: BrokerSettings): { readonly host: string; readonly port: number } | undefined {
+  const isLocal = (host: string): boolean => everywhere.includes(host) || /^(localhost|127\..*|::1)$/.test(host);
+  return shape.quorumVoters.find(({ host, nodeId }) => nodeId === shape.nodeId && !isLocal(host));
+}
+
 /** Returns the listeners for clients and brokers, or those for controllers. */
 function listenerConfigs(settings: BrokerSettings, listenersOf: "clients" | "controllers"): ListenerConfig[] {
   const { advertisedListeners, controllerListenerNames, interBrokerListenerName, listeners } = settings.shape;
@@ -76,14 +82,16 @@ function listenerConfigs(settings: BrokerSettings, listenersOf: "clients" | "con
         ? advertisedListeners.find((one: Endpoint) => one.listenerName === name)
         : undefined;
       const isDialled = advertised?.host === dialledHost;
+      const isEverywhere = everywhere.includes(host);
+      const voter = isEverywhere && name === controllerListenerNames[0] ? ownVoter(settings) : undefined;
       return {
         name,
         host,
         port,
         isInterBroker: listenersOf === "controllers" || name === interBrokerListenerName,
-        // A node that listens on all addresses and has no advertised host advertises its host name, as Kafka does.
-        advertisedHost: (isDialled ? "" : advertised?.host) || (everywhere.includes(host) ? hostname() : null),
-        advertisedPort: advertised?.port || null,
+        // A node that listens on all addresses and has no other name advertises its host name, as Kafka does.
+        advertisedHost: (isDialled ? "" : advertised?.host) || voter?.host || (isEverywhere ? hostname() : null),
+        advertisedPort: advertised?.port || voter?.port || null,
         ...(isDialled ? { isDialledAdvertised: true } : {}),
       };
     });

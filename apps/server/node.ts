@@ -16,13 +16,20 @@ import {
   type KeyFiles,
   leaderlessLogs,
   named,
+  PublishedPorts,
   takeDirectoryOffline,
 } from "@blumfeld/broker";
 import { TopicWriter, type TopicWriterParts } from "@blumfeld/broker/audit";
 import { ControllerServer } from "@blumfeld/broker/controller/listener";
 import { registerKminionMetrics } from "@blumfeld/broker/kminion";
 import { ForeignCluster, MetadataNode, newIncarnationId } from "@blumfeld/broker/metadata";
-import { type PeerAddress, PeerConnections, type Peers, type PeerTimes } from "@blumfeld/broker/peers";
+import {
+  type PeerAddress,
+  PeerConnections,
+  type Peers,
+  type PeerTimes,
+  UnreachablePeers,
+} from "@blumfeld/broker/peers";
 import {
   type Clock,
   type Disk,
@@ -47,7 +54,15 @@ import type { Storage } from "@blumfeld/core/quorum";
 import type { RemoteStorage } from "@blumfeld/core/tiering";
 import { brokerDisk, MemoryDisk } from "@blumfeld/host/disk";
 import type { MetricRegistry } from "@blumfeld/host/metrics";
-import { machineName, systemClock, systemCpu, systemRandom, systemTimers } from "@blumfeld/host/process";
+import {
+  clientOriginOf,
+  containerLinks,
+  machineName,
+  systemClock,
+  systemCpu,
+  systemRandom,
+  systemTimers,
+} from "@blumfeld/host/process";
 import { type TcpLimits, TcpNetwork } from "@blumfeld/host/transport";
 import { addressRefused, diskRefused, StartRefused } from "./base/start-refused.ts";
 import { brokerConfigFrom } from "./broker-config.ts";
@@ -173,6 +188,7 @@ interface Composition {
   readonly incarnationId: Uuid;
   readonly network: Network;
   readonly security: NodeSecurity;
+  readonly unreachable: UnreachablePeers;
 }
 
 async function composeNode(parts: NodeParts, closers: Closers): Promise<Omit<RunningNode, "close">> {
@@ -201,7 +217,8 @@ async function composeNode(parts: NodeParts, closers: Closers): Promise<Omit<Run
     image: () => metadata?.image ?? null,
   });
   closers.push(security.close);
-  const composition = { parts, closers, ports, reserves, storage, incarnationId, network, security };
+  const unreachable = new UnreachablePeers(ports);
+  const composition = { parts, closers, ports, reserves, storage, incarnationId, network, security, unreachable };
   const { controllerServer, node } = await composeMetadata(composition, (made) => {
     metadata = made;
   });
@@ -264,7 +281,7 @@ function openAudit(composition: Composition, node: MetadataNode, broker: Broker 
 /** Creates the connections to other nodes, with the security settings of the listeners that they connect to. */
 function peersTowards(
   to: "brokers" | "controllers",
-  { closers, network, parts: { settings }, ports, security, storage }: Composition,
+  { closers, network, parts: { settings }, ports, security, storage, unreachable }: Composition,
 ): Peers {
   const clientId = `node-${storage.nodeId}`;
   const times: PeerTimes = {
@@ -272,7 +289,14 @@ function peersTowards(
     setupMsMax: settings.get("socket.connection.setup.timeout.max.ms"),
     requestMsMax: settings.get("request.timeout.ms"),
   };
-  const peers = new PeerConnections({ ...ports, network, clientId, times, security: security.towards[to] });
+  const peers = new PeerConnections({
+    ...ports,
+    network,
+    clientId,
+    times,
+    unreachable,
+    security: security.towards[to],
+  });
   closers.push(() => peers.close());
   return peers;
 }
@@ -382,6 +406,8 @@ async function composeBroker(
     loggers: parts.loggers,
     keyFiles: parts.keyFiles,
     coreLimit: coreWatch?.limit,
+    unreachablePeers: composition.unreachable,
+    publishedPorts: publishedPortsOf(logger),
   });
   if (parts.kminion !== undefined) registerKminionMetrics(parts.kminion, broker);
   parts.onBroker?.(broker);
@@ -516,6 +542,12 @@ function registeredEndpoints(
     const listener = listeners.find(({ listenerName }) => listenerName === endpoint.name);
     return { ...endpoint, securityProtocol: securityProtocolCode(listener!.securityProtocol) };
   });
+}
+
+function publishedPortsOf(logger: Logger): PublishedPorts | undefined {
+  const links = containerLinks();
+  if (links.length === 0) return undefined;
+  return new PublishedPorts((local, remote) => clientOriginOf(links, local, remote), logger);
 }
 
 /** The address at which clients on this machine reach the broker: that of its first listener for clients. */

@@ -16,6 +16,7 @@ type Parts = Pick<
   BrokerParts,
   "replication" | "cleanedOffsets" | "authorizer" | "logManager" | "disk" | "metadata" | "coreLimit"
 > &
+  Pick<BrokerParts, "publishedPorts" | "unreachablePeers"> &
   TieringParts &
   HealingRequestParts;
 type Directory = DescribeLogDirsResponseInit["results"][number];
@@ -73,6 +74,8 @@ export function createDescribeLogDirsHandler(
       compactionWaits,
       shareLosses,
       coreLimit: parts.coreLimit?.() ?? null,
+      publishedPorts: parts.publishedPorts?.list() ?? [],
+      unreachablePeers: parts.unreachablePeers?.list() ?? [],
       ...ofBucket,
     };
     if (!request.describesTiering && !request.describesDamage) return response;

@@ -1,15 +1,17 @@
 // One listener of the broker: binds its address, accepts or refuses connections, and creates a session for each.
-import { type Network, type NetworkListener, Roster } from "@blumfeld/core/base";
+import { type Connection, type Network, type NetworkListener, Roster } from "@blumfeld/core/base";
 import type { ListenerConfig } from "../broker-config.ts";
 import type { ListenerSecurity } from "../security/listener-security.ts";
 import type { Router } from "../session/router.ts";
 import { Session } from "../session/session.ts";
 import type { ConnectionLimits } from "./connection-limits.ts";
+import type { PublishedPorts } from "./published-ports.ts";
 
 let sessionCount = 0;
 
 export interface ListenerOptions {
   readonly backlog?: number | undefined;
+  readonly publishedPorts?: PublishedPorts | undefined;
   /**
    * If true, the listener accepts connections even when the broker has reached its limit for all connections together. This is for the listener that brokers
    * use among themselves: they must reach each other however many clients there are.
@@ -78,7 +80,7 @@ export class Listener {
             isInterBroker,
             authentication: security?.authenticationFor(name, connection.remoteAddress) ?? null,
             dialled: isDialledAdvertised
-              ? { host: connection.localAddress, registeredHost: advertisedHost ?? host }
+              ? { host: this.dialledHostOf(connection), registeredHost: advertisedHost ?? host }
               : null,
           },
           (ended) => {
@@ -93,6 +95,13 @@ export class Listener {
         else if (principal !== undefined) session.onAuthenticated(principal);
         return session;
       },
+    );
+  }
+
+  private dialledHostOf(connection: Connection): string {
+    const { advertisedPort, name } = this.config;
+    return (
+      this.options.publishedPorts?.hostFor(name, advertisedPort ?? this.port, connection) ?? connection.localAddress
     );
   }
 

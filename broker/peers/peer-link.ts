@@ -37,6 +37,7 @@ import {
 import type { PeerSecurity } from "../security/peer-security.ts";
 import { PeerFailure, type PeerFailureKind } from "./peer-failure.ts";
 import type { PeerAddress, PeerRequestOptions } from "./peers.ts";
+import { connectReasonOf, type UnreachablePeers } from "./unreachable-peers.ts";
 
 /** The most requests of one connection that may wait for an answer, whether they were sent already or not. */
 export const peerRequestCountMax = 1_000;
@@ -57,6 +58,7 @@ export interface PeerLinkOptions {
   /** The time limit for opening a connection. Each failure in a row doubles it, up to `setupMsMax`. */
   readonly setupMs: number;
   readonly setupMsMax: number;
+  readonly unreachable?: UnreachablePeers;
   /** Encryption and login of the connection. Default: none. */
   readonly security?: PeerSecurity;
 }
@@ -101,6 +103,8 @@ export class PeerLink {
   private attempt = 0;
   /** The time limit for opening the connection, and for each further step until it is ready, in ms. */
   private attemptMs = 0;
+  /** Why the last attempt to connect has failed. Null if it has succeeded. */
+  private connectProblem: string | null = null;
 
   constructor(address: PeerAddress, options: PeerLinkOptions) {
     this.address = address;
@@ -144,9 +148,13 @@ export class PeerLink {
   }
 
   private onDeadline(entry: Waiting, timeoutMs: number): void {
-    const reason = `the node did not respond within ${timeoutMs} ms`;
+    const reason = `the node did not respond within ${Math.round(timeoutMs)} ms`;
     if (this.waiting.delete(entry)) {
-      entry.reject(this.failure(this.state === "ready" ? "timeout" : "unreachable", reason));
+      const { connectProblem: problem, state } = this;
+      // One attempt may take longer than the failure would otherwise be remembered.
+      if (state === "connecting") this.options.unreachable?.onFailed(this.address, problem ?? "it does not respond");
+      const earlier = problem === null ? "" : `; at the last attempt, ${problem}`;
+      entry.reject(this.failure(state === "ready" ? "timeout" : "unreachable", reason + earlier));
       // If no other request waits for this connection, do not try to open it again after the back-off.
       if (this.waiting.size === 0 && this.state === "waiting") this.becomeIdle();
       return;
@@ -191,7 +199,7 @@ export class PeerLink {
           this.negotiate(attempt);
         },
         (error: unknown) => {
-          if (this.attempt === attempt) this.end("unreachable", codeOf(error), error);
+          if (this.attempt === attempt) this.end("unreachable", connectReasonOf(codeOf(error)), error);
         },
       );
   }
@@ -243,6 +251,8 @@ export class PeerLink {
     const ready = (lifetimeMs: number): void => {
       this.renewAtMs = lifetimeMs > 0 ? clock.monotonicMs() + lifetimeMs * renewalShare : Number.POSITIVE_INFINITY;
       this.state = "ready";
+      this.connectProblem = null;
+      this.options.unreachable?.onReached(this.address);
       this.sendWaiting();
     };
     if (security?.login == null) return ready(0);
@@ -362,6 +372,10 @@ export class PeerLink {
     if (this.state !== "closed") this.state = "idle";
     this.nextAttemptMs = clock.monotonicMs() + this.backoffMs(reconnectMsMin, reconnectMsMax);
     this.failureCount++;
+    if (kind === "unreachable") {
+      this.connectProblem = reason;
+      this.options.unreachable?.onFailed(this.address, reason);
+    }
     connection?.destroy();
     const failure = this.failure(kind, reason, cause);
     const inFlight = this.inFlight.splice(0);

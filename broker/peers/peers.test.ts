@@ -237,3 +237,15 @@ describe("requests to a node", () => {
     expect(new Set(await Promise.all(many))).toEqual(new Set(["closed"]));
   });
 });
+
+test("a request that ends before its attempt to connect names the reason of the attempt before", async () => {
+  let attemptCount = 0;
+  const unknownName = Object.assign(new Error("getaddrinfo"), { code: "ENOTFOUND" });
+  const connect = () => (attemptCount++ === 0 ? Promise.reject(unknownName) : new Promise(() => {}));
+  const ports = { clock: systemClock, timers: systemTimers, random: systemRandom, logger: silentLogger };
+  const slow = new PeerConnections({ ...ports, network: { connect } as never, clientId: "node-1" });
+  const ask = () => slow.request({ id: 2, host: "kafka-2", port: 9093 }, ApiKey.ApiVersions, {}, { timeoutMs: 20.4 });
+  await expect(ask()).rejects.toThrow("its host name is unknown (ENOTFOUND)");
+  await expect(ask()).rejects.toThrow("within 20 ms; at the last attempt, its host name is unknown");
+  await slow.close();
+});

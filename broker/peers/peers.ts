@@ -7,6 +7,7 @@ import type { ApiKey, RequestInitOf, ResponseOf } from "@blumfeld/core/protocol"
 import type { PeerSecurity } from "../security/peer-security.ts";
 import { PeerFailure } from "./peer-failure.ts";
 import { PeerLink, type PeerLinkOptions } from "./peer-link.ts";
+import type { UnreachablePeers } from "./unreachable-peers.ts";
 
 export interface PeerAddress {
   /** The node's id; negative if it is not known yet, as for a bootstrap server. */
@@ -70,6 +71,7 @@ export interface PeerConnectionsOptions {
   readonly random: Random;
   readonly logger: Logger;
   readonly times?: PeerTimes;
+  readonly unreachable?: UnreachablePeers;
   /** Encryption and login of the connections. Default: none. */
   readonly security?: PeerSecurity;
 }

@@ -58,7 +58,8 @@ export const nextSteps: Readonly<Record<ErrorName, string>> = {
   UNSUPPORTED_SASL_MECHANISM: "Set sasl.mechanism to one of the broker's sasl.enabled.mechanisms.",
   ILLEGAL_SASL_STATE:
     "Set security.protocol to the protocol of the listener: SASL_PLAINTEXT or SASL_SSL if it requires a login, PLAINTEXT or SSL if it does not.",
-  UNSUPPORTED_VERSION: "Use a newer broker, or do not use this call.",
+  UNSUPPORTED_VERSION:
+    "Check that the address is a broker's and not a controller's. Otherwise use a newer broker, or do not use this call.",
   TOPIC_ALREADY_EXISTS: "Choose another name, or use the existing topic.",
   INVALID_PARTITIONS: "Request at least 1 partition, and more than the topic has if it already exists.",
   INVALID_REPLICATION_FACTOR: "Choose a replication factor that the number of brokers allows.",

@@ -172,3 +172,26 @@ test("a job that its handler releases every time ends in the dead-letter topic",
     { offset: 1 },
   ]);
 });
+
+test("a group that has begun is not told that it passes over any", async () => {
+  const { admin, pass, send, start, stopAll } = await newQueue(1);
+  await send(3);
+  await admin.alterShareGroupOffsets("workers", [{ topic: "jobs", partition: 0, startOffset: 1 }]);
+  const [begun, fresh] = [lineLogger(), lineLogger()];
+  start({ eachMessage() {} }, { autoOffsetReset: undefined, logger: begun });
+  start({ eachMessage() {} }, { autoOffsetReset: undefined, logger: fresh, groupId: "others" });
+  await pass(3000);
+  await stopAll();
+  expect([begun, fresh].map(({ lines }) => lines.join().includes("passes over"))).toEqual([false, true]);
+});
+
+test("the group's start moves past the markers of transactions", async () => {
+  const { admin, cluster, pass, start, stopAll } = await newQueue(1);
+  const producer = cluster.producer({ transactionalId: "shop" });
+  for (const value of ["a", "b"])
+    await cluster.clock.until(producer.transaction((open) => open.send({ topic: "jobs", partition: 0, value })));
+  start({ eachMessage() {} }, { isolationLevel: "read_uncommitted" });
+  await pass(4000);
+  expect(await admin.describeShareGroupOffsets("workers", null)).toMatchObject([{ startOffset: 4 }]);
+  await stopAll();
+});

@@ -363,11 +363,13 @@ export class QuorumCore {
 
   private placeOf(leaderId: number, endpoints: NodeEndpoints): LeaderPlace | null {
     const announcedLeader = endpoints.find(({ nodeId }) => nodeId === leaderId);
-    if (announcedLeader !== undefined) {
+    const voter = this.voters.find(({ id }) => id === leaderId);
+    // Releases before 0.6 announce their bare host name, which other machines may know only with its domain.
+    const isShortened = voter?.endpoints.some(({ host }) => host.startsWith(`${announcedLeader?.host}.`)) === true;
+    if (announcedLeader !== undefined && !isShortened) {
       const name = this.options.listenerName ?? this.options.endpoints?.[0]?.name ?? "CONTROLLER";
       return { id: leaderId, endpoints: [{ name, host: announcedLeader.host, port: announcedLeader.port }] };
     }
-    const voter = this.voters.find(({ id }) => id === leaderId);
     return voter === undefined || voter.endpoints.length === 0 ? null : { id: leaderId, endpoints: voter.endpoints };
   }
 

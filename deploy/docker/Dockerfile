@@ -7,19 +7,21 @@ RUN npm ci && npm run executable -- /out/blum
 
 FROM debian:bookworm-slim
 # The health checks of existing compose files often call curl, wget, nc, netstat or ps. Kerberos logins need the library.
-RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates curl libgssapi-krb5-2 net-tools netcat-openbsd procps wget && rm -rf /var/lib/apt/lists/*
+RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates curl libgssapi-krb5-2 net-tools netcat-openbsd procps tini wget && rm -rf /var/lib/apt/lists/*
 COPY --from=build /out/blum /usr/local/bin/blum
 COPY --from=build /out/blum.LICENSES.txt /usr/local/share/doc/blumfeld/LICENSES.txt
 COPY deploy/docker/entrypoint.sh /usr/local/lib/blumfeld/entrypoint.sh
+COPY deploy/docker/health.sh /usr/local/bin/blumfeld-health
 COPY deploy/docker/install.sh /usr/local/lib/blumfeld/install.sh
 COPY deploy/docker/tool.sh /usr/local/lib/blumfeld/tool
 COPY deploy/docker/confluent /usr/local/lib/blumfeld/confluent
 RUN sh /usr/local/lib/blumfeld/install.sh
+ENV BLUM_PUBLISHED_PORTS=auto
 USER 10001
 WORKDIR /var/lib/blumfeld
 VOLUME /var/lib/blumfeld
 EXPOSE 9092 9400
 # Recovery after a crash may take minutes. Failures during the start period do not count.
-HEALTHCHECK --interval=10s --timeout=10s --start-period=10m CMD ["blum", "container", "health"]
+HEALTHCHECK --interval=10s --timeout=10s --start-period=10m CMD ["blumfeld-health"]
 ENTRYPOINT ["/usr/local/lib/blumfeld/entrypoint.sh"]
 CMD ["container", "run"]

@@ -9,7 +9,11 @@ x-common: &common
   restart: unless-stopped
   stop_grace_period: 60s
 
+x-brokers: &brokers kafka-1:19092,kafka-2:19092,kafka-3:19092
+
 x-node-settings: &node-settings
+  # For `docker compose exec kafka-1 blum …`. The listener at port 9092 names addresses that only the host has.
+  BLUM_BOOTSTRAP: *brokers
   CLUSTER_ID: YmxdbWZlbGQtY29tcG9zZQ
   KAFKA_PROCESS_ROLES: broker,controller
   KAFKA_CONTROLLER_QUORUM_VOTERS: 1@kafka-1:9093,2@kafka-2:9093,3@kafka-3:9093
@@ -28,7 +32,6 @@ x-service: &service
     kafka-2: { condition: service_healthy }
     kafka-3: { condition: service_healthy }
 
-x-brokers: &brokers kafka-1:19092,kafka-2:19092,kafka-3:19092
 x-registry: &registry http://registry:8081
 x-catalog: &catalog http://catalog:8181
 
@@ -62,12 +65,14 @@ services:
   registry:
     <<: *service
     environment:
+      BLUM_BOOTSTRAP: *brokers
       SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS: *brokers
       SCHEMA_REGISTRY_HOST_NAME: registry
     ports: ["127.0.0.1:8081:8081"]
   catalog:
     <<: *service
     environment:
+      BLUM_BOOTSTRAP: *brokers
       CATALOG_BOOTSTRAP_SERVERS: *brokers
       CATALOG_HOST_NAME: catalog
       # Every writer and reader of the tables mounts the volume at this path.
@@ -77,6 +82,7 @@ services:
   connect:
     <<: *service
     environment:
+      BLUM_BOOTSTRAP: *brokers
       CONNECT_BOOTSTRAP_SERVERS: *brokers
       CONNECT_REST_ADVERTISED_HOST_NAME: connect
       CONNECT_SCHEMA_REGISTRY_URL: *registry
@@ -86,18 +92,21 @@ services:
   rest:
     <<: *service
     environment:
+      BLUM_BOOTSTRAP: *brokers
       KAFKA_REST_BOOTSTRAP_SERVERS: *brokers
       KAFKA_REST_SCHEMA_REGISTRY_URL: *registry
     ports: ["127.0.0.1:8082:8082"]
   mqtt:
     <<: *service
     environment:
+      BLUM_BOOTSTRAP: *brokers
       MQTT_BOOTSTRAP_SERVERS: *brokers
       MQTT_BLUMFELD_GATEWAY_NAME: mqtt
     ports: ["127.0.0.1:1883:1883"]
   sql:
     <<: *service
     environment:
+      BLUM_BOOTSTRAP: *brokers
       SQL_GATEWAY_CLIENT_BOOTSTRAP_SERVERS: *brokers
       SQL_GATEWAY_SCHEMA_REGISTRY_URL: *registry
       SQL_GATEWAY_BLUMFELD_CATALOG_URL: *catalog
@@ -110,6 +119,7 @@ services:
   ksql:
     <<: *service
     environment:
+      BLUM_BOOTSTRAP: *brokers
       KSQL_BOOTSTRAP_SERVERS: *brokers
       KSQL_KSQL_SCHEMA_REGISTRY_URL: *registry
       KSQL_KSQL_CONNECT_URL: http://connect:8083
@@ -119,6 +129,7 @@ services:
   balancer:
     <<: *service
     environment:
+      BLUM_BOOTSTRAP: *brokers
       BALANCER_BOOTSTRAP_SERVERS: *brokers
       # It only plans until you write `full` here, or run `blum balancer set mode=full`.
       BALANCER_MODE: advise
@@ -126,6 +137,7 @@ services:
   console:
     <<: *service
     environment:
+      BLUM_BOOTSTRAP: *brokers
       CONSOLE_BOOTSTRAP_SERVERS: *brokers
       CONSOLE_BLUMFELD_HOSTS: localhost,console
       CONSOLE_SCHEMA_REGISTRY_URL: *registry

@@ -16,7 +16,7 @@ services:
       KAFKA_ADVERTISED_LISTENERS: PLAINTEXT://auto:9092
     healthcheck:
       # The console starts after all other services.
-      test: [CMD, blum, container, health, "http://127.0.0.1:9400/health", "http://127.0.0.1:8080/health"]
+      test: [CMD, blumfeld-health, "http://127.0.0.1:9400/health", "http://127.0.0.1:8080/health"]
     ports:
       - 127.0.0.1:9092:9092 # Kafka
       - 127.0.0.1:8080:8080 # web console

@@ -2,7 +2,7 @@
 # The image's last build step: its user, its folders, and Kafka's tools under the paths of the other images.
 set -eu
 own=/usr/local/lib/blumfeld
-chmod 755 "$own/entrypoint.sh"
+chmod 755 "$own/entrypoint.sh" /usr/local/bin/blumfeld-health
 useradd --uid 10001 --home-dir /var/lib/blumfeld blumfeld
 # A container that is run as another user has the group 0.
 install -d -o 10001 -g 0 -m 775 /var/lib/blumfeld /var/lib/lake /var/lib/sql-shared /var/lib/kafka /var/lib/kafka/data /bitnami /bitnami/kafka \

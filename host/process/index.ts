@@ -1,6 +1,7 @@
 export * from "./background.ts";
 export * from "./child-process.ts";
 export { compiledPath, loadCompiled, loadStored, storeCompiled } from "./compiled-bundle.ts";
+export { type ClientOrigin, clientOriginOf, containerLinks } from "./container-network.ts";
 export * from "./foreground.ts";
 export {
   allocateYoung,

@@ -1,15 +1,17 @@
 // What `blum start` prints when clients can connect.
-import { relative } from "node:path";
+import { parse, relative } from "node:path";
 import { version } from "@blumfeld/core/base";
 import { colors } from "@blumfeld/terminal/colors";
 import type { CliIo } from "@blumfeld/terminal/io";
 import type { RunningBroker } from "blumfeld";
 import { supervisedVariable } from "../base/supervised.ts";
 import type { ConsoleDoor } from "../console/console-door.ts";
+import { containerAddresses } from "../image/image-addresses.ts";
 import { howToConnect } from "../secure/how-to-connect.ts";
 import type { SecureFolder } from "../secure/secure-folder.ts";
 
 interface Ready extends Pick<RunningBroker, "bootstrap" | "clusterId" | "dataDirectory" | "nodeId"> {
+  readonly settings?: RunningBroker["settings"] | undefined;
   readonly metricsUrl?: string | null | undefined;
   /** Their number, if the command runs a process for each. */
   readonly brokers?: number;
@@ -34,7 +36,12 @@ export function announce(
   const who = `${colors.bold("blumfeld")} ${version}${brokers === undefined ? "" : `: ${brokers} brokers`}`;
   const where = dataDirectory === null ? "in memory" : `data in ${shortPath(dataDirectory)}`;
   const metrics = metricsUrl == null ? "" : `, metrics at ${metricsUrl}`;
-  io.out(`${who} ready on ${colors.green(bootstrap)} in ${readyMs} ms (${where}${metrics})\n`);
+  const { addresses, advice } = containerAddresses(io.environment, ready.settings) ?? {
+    addresses: [bootstrap],
+    advice: "",
+  };
+  const on = addresses.map((address) => colors.green(address)).join(" and ");
+  io.out(`${who} ready on ${on} in ${readyMs} ms (${where}${metrics})\n${advice}`);
   if (flags.env === true || flags.isKafkaScript === true) io.out(kafkaReadyLine(ready.nodeId));
   if (door !== null) io.out(`Look at it in a browser: ${colors.green(door.url)}\n`);
   if (secure !== null) io.out(howToConnect(shortPath(secure.path)));
@@ -47,5 +54,7 @@ const kafkaReadyLine = (nodeId: number): string =>
 /** Returns the path relative to the working directory if it is inside that directory, otherwise unchanged. */
 function shortPath(path: string): string {
   const near = relative(process.cwd(), path);
-  return near === "" ? "." : near.startsWith("..") ? path : near;
+  if (near === "") return ".";
+  // A service manager starts its processes in the root folder.
+  return near.startsWith("..") || process.cwd() === parse(path).root ? path : near;
 }

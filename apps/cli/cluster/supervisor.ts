@@ -1,7 +1,9 @@
 // Runs a node in a process of its own, and restarts it if it dies. If the supervisor dies, its nodes stop by themselves,
 // because their standard input ends.
+
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import type { BrokerSettings } from "@blumfeld/core/model/settings";
 import { awaitLock, FileDisk } from "@blumfeld/host/disk";
 import { Child, endText, ownCommand, Restarter, type Run, type RunEvents } from "@blumfeld/host/process";
 import { CliFailure } from "@blumfeld/terminal/failure";
@@ -24,6 +26,8 @@ export interface SupervisorOptions {
 export interface Started extends Surroundings {
   readonly dataDirectory: string;
   readonly metricsUrl?: string | undefined;
+  /** Those of the first node. */
+  readonly settings?: BrokerSettings;
 }
 
 /** The nodes of one `blum start`: a whole cluster, or the cores of a machine. */

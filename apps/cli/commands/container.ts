@@ -55,7 +55,9 @@ export function createContainerCommand(io: CliIo, commandTable: readonly Command
     .command("health")
     .description("Exit with 0 if the node or the service of this container is ready, and with 1 otherwise.")
     .argument("[urls...]", "the pages to ask instead, such as http://127.0.0.1:8081/health")
-    .action(async (urls: string[]) => {
+    .option("--print-url", "print the page that would be asked, and do not ask it")
+    .action(async (urls: string[], { printUrl }: { readonly printUrl?: boolean }) => {
+      if (printUrl === true) return io.out(`${imageRoleIn(io.environment).healthUrl}\n`);
       for (const url of urls.length > 0 ? urls : [imageRoleIn(io.environment).healthUrl]) await checkHealth(url);
       io.out("ok\n");
     });

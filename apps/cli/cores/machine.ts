@@ -117,6 +117,7 @@ export class Machine implements Nodes {
       isAnyPort: port === 0,
       dataDirectory,
       secureDirectory: null,
+      settings: this.#settings[0]!,
       metricsUrl: this.#page?.url,
     };
   }

@@ -46,15 +46,18 @@ export function dataFolder(environment: CliIo["environment"], disk = containerDi
   return own;
 }
 
-/** A volume that another image has filled belongs to that image's user. */
+/** A volume that another image has filled belongs to that image's user, and a new bind mount to root. */
 export function checkOwners(directories: readonly string[], disk = containerDisk): void {
-  for (const path of directories.filter((each) => disk.exists(each))) {
+  const nearest = (path: string): string => (path === "/" || disk.exists(path) ? path : nearest(posix.dirname(path)));
+  for (const path of directories.map((each) => nearest(posix.resolve(each))).filter((each) => each !== "/")) {
     const own = disk.exists(`${path}/meta.properties`) ? `${path}/meta.properties` : path;
     try {
       disk.access(own, constants.W_OK);
     } catch (error) {
       const { uid } = disk.stat(own);
       if ((error as NodeJS.ErrnoException).code !== "EACCES" || uid === disk.uid) continue;
+      // Nobody should be told to change the owner of the image's own folders, such as /var.
+      if (!directories.includes(path) && !isOnVolume(path, disk)) continue;
       const asOwner = uid === 0 ? "" : `run the container with user: "${uid}", or `;
       throw new CliFailure(
         `${path} belongs to the user ${uid}, and this process runs as ${disk.uid}`,

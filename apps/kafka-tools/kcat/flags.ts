@@ -102,6 +102,9 @@ const names: Readonly<Record<string, string | null>> = {
   debug: null,
 };
 
+const lingerMsDefault = 5;
+const requestMsDefault = 30_000;
+
 const offsetResets: Readonly<Record<string, string>> = {
   smallest: "earliest",
   beginning: "earliest",
@@ -141,6 +144,7 @@ export function propertiesOf(
     pairs["bootstrap.servers"] = bootstrapOf(io, connection);
   if (flags.z !== undefined) pairs["compression.type"] = flags.z;
   takeMessageSize(pairs, role);
+  fitTimeouts(pairs);
   takeLogin(pairs);
   takeFiles(pairs);
   return pairs;
@@ -159,6 +163,18 @@ function takeMessageSize(pairs: Record<string, string>, role: string): void {
   const size = pairs["message.max.bytes"];
   delete pairs["message.max.bytes"];
   if (size !== undefined && role === "producer") pairs["max.request.size"] = size;
+}
+
+/** librdkafka takes any message.timeout.ms, and 0 for none. Java's clients need one that a whole request fits into. */
+function fitTimeouts(pairs: Record<string, string>): void {
+  if (pairs["delivery.timeout.ms"] === "0") pairs["delivery.timeout.ms"] = String(0x7fff_ffff);
+  const deliveryMs = Number(pairs["delivery.timeout.ms"]);
+  if (!Number.isInteger(deliveryMs) || deliveryMs < 0) return;
+  const lingerMs = Math.min(Number(pairs["linger.ms"] ?? lingerMsDefault), deliveryMs - 1);
+  const requestMs = Number(pairs["request.timeout.ms"] ?? requestMsDefault);
+  if (lingerMs + requestMs <= deliveryMs || Number.isNaN(lingerMs + requestMs)) return;
+  pairs["linger.ms"] = String(lingerMs);
+  pairs["request.timeout.ms"] = String(deliveryMs - lingerMs);
 }
 
 function takeLogin(pairs: Record<string, string>): void {

@@ -7,6 +7,7 @@ import type { SampleOptions } from "../diagnosis/sampling.ts";
 import { checkDisks, checkListeners } from "./brokers.ts";
 import { checkBucket } from "./bucket.ts";
 import { checkCompaction } from "./compaction.ts";
+import { checkPeers, checkPublishedPorts } from "./connections.ts";
 import { checkCoordinators } from "./coordinators.ts";
 import { checkCopies } from "./copies.ts";
 import { checkCpu } from "./cpu.ts";
@@ -56,6 +57,8 @@ export async function checkCluster(
       admin,
       cluster.nodes.filter(({ isFenced }) => !isFenced).map(({ nodeId }) => nodeId),
     ),
+    logDirs.then(checkPeers),
+    logDirs.then(checkPublishedPorts),
     logDirs.then(checkDiskSpace),
     logDirs.then(checkCompaction),
     logDirs.then(checkCpu),

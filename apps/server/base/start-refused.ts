@@ -59,11 +59,13 @@ export function addressRefused(
   }
 }
 
+const user = process.getuid === undefined ? "this user" : `this user (id ${process.getuid()})`;
+const permissionStep = `give ${user} read and write permission there, or choose another directory with --data`;
 const diskSteps: Readonly<Record<string, string>> = {
   ENOSPC: "free space on that file system and start again; acknowledged records are safe",
   EDQUOT: "free space or raise the quota and start again; acknowledged records are safe",
-  EACCES: "give this user read and write permission there, or choose another directory with --data",
-  EPERM: "give this user read and write permission there, or choose another directory with --data",
+  EACCES: permissionStep,
+  EPERM: permissionStep,
   EROFS: "choose a directory on a writable file system with --data",
   ENOTDIR: "a part of that path is a file; choose another directory with --data",
   EIO: "the device failed: check it before starting again",

@@ -57,7 +57,8 @@ export async function produceAll(
           await run.add(read);
         }
       } catch (error) {
-        run.failReading(error);
+        // A stop closes the input, which its reader reports as an error.
+        if (!run.isStopped) run.failReading(error);
       }
       await run.finish();
       // After a signal or an error, throw, so that the client aborts the transaction and no consumer sees a part of it.

@@ -91,3 +91,13 @@ test("another member gets fewer records in its last deliveries, each of which co
   });
   expect(deliveries).toEqual(["0-3:1", "0-3:2", "0-3:3", "0-1:4", "0-0:5", "1-1:5"]);
 });
+
+test("the last delivery of a large batch has one record", () => {
+  const partition = partitionWith(3, 7);
+  const deliveries = Array.from({ length: 3 }, () => {
+    const delivery = partition.acquire({ isWorker: false, isStrict: false });
+    partition.endSession();
+    return delivery.replace(":none", "");
+  });
+  expect(deliveries).toEqual(["0-7:1", "0-7:2", "0-0:3"]);
+});

@@ -197,6 +197,8 @@ export interface DescribeLogDirsResponse {
   damageReport: DescribeLogDirsResponseDamageReport | null; // 4+, tag 10060, default null, ignorable
   verdict: string | null; // 4+, tag 10061, default null, ignorable
   coreLimit: DescribeLogDirsResponseCoreLimit | null; // 4+, tag 10070, default null, ignorable
+  unreachablePeers: DescribeLogDirsResponseUnreachablePeer[]; // 4+, tag 10080, ignorable
+  publishedPorts: DescribeLogDirsResponsePublishedPort[]; // 4+, tag 10081, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
@@ -217,6 +219,8 @@ export interface DescribeLogDirsResponseInit {
   readonly damageReport?: DescribeLogDirsResponseDamageReportInit | null;
   readonly verdict?: string | null;
   readonly coreLimit?: DescribeLogDirsResponseCoreLimitInit | null;
+  readonly unreachablePeers?: readonly DescribeLogDirsResponseUnreachablePeerInit[];
+  readonly publishedPorts?: readonly DescribeLogDirsResponsePublishedPortInit[];
 }
 
 /** Part of DescribeLogDirsResponse. */
@@ -447,6 +451,34 @@ export interface DescribeLogDirsResponseCoreLimitInit {
   readonly conflictingFlag?: string | null;
 }
 
+/** Part of DescribeLogDirsResponse. */
+export interface DescribeLogDirsResponseUnreachablePeer {
+  nodeId: number; // 4+
+  address: string; // 4+
+  reason: string; // 4+
+}
+
+/** The form for encoding: optional fields that are missing get their defaults. */
+export interface DescribeLogDirsResponseUnreachablePeerInit {
+  readonly nodeId?: number;
+  readonly address?: string;
+  readonly reason?: string;
+}
+
+/** Part of DescribeLogDirsResponse. */
+export interface DescribeLogDirsResponsePublishedPort {
+  listener: string; // 4+
+  port: number; // 4+
+  remoteClient: string | null; // 4+
+}
+
+/** The form for encoding: optional fields that are missing get their defaults. */
+export interface DescribeLogDirsResponsePublishedPortInit {
+  readonly listener?: string;
+  readonly port?: number;
+  readonly remoteClient?: string | null;
+}
+
 export function decodeDescribeLogDirsResponse(reader: ByteReader, version: number): DescribeLogDirsResponse {
   if (version < 1 || version > 5) throw new UnsupportedVersion("DescribeLogDirsResponse", version);
   const throttleTimeMs: number = reader.int32();
@@ -466,6 +498,8 @@ export function decodeDescribeLogDirsResponse(reader: ByteReader, version: numbe
   let damageReport: DescribeLogDirsResponseDamageReport | null = null;
   let verdict: string | null = null;
   let coreLimit: DescribeLogDirsResponseCoreLimit | null = null;
+  let unreachablePeers: DescribeLogDirsResponseUnreachablePeer[] = [];
+  let publishedPorts: DescribeLogDirsResponsePublishedPort[] = [];
   if (version >= 2) {
     let tag = -1;
     for (let left = reader.taggedFieldCount(); left > 0; left--) {
@@ -562,13 +596,27 @@ export function decodeDescribeLogDirsResponse(reader: ByteReader, version: numbe
             coreLimit = reader.taggedStructPresent() ? decodeDescribeLogDirsResponseCoreLimit(reader, version) : null;
           }
           break;
+        case 10080:
+          if (!(version >= 4)) reader.position = end;
+          else {
+            unreachablePeers = [];
+            for (let left = reader.compactArrayCount(7); left > 0; left--) unreachablePeers.push(decodeDescribeLogDirsResponseUnreachablePeer(reader, version));
+          }
+          break;
+        case 10081:
+          if (!(version >= 4)) reader.position = end;
+          else {
+            publishedPorts = [];
+            for (let left = reader.compactArrayCount(7); left > 0; left--) publishedPorts.push(decodeDescribeLogDirsResponsePublishedPort(reader, version));
+          }
+          break;
         default:
           reader.position = end;
       }
       reader.taggedFieldDone(end, tag);
     }
   }
-  return { throttleTimeMs, errorCode, results, bucketProblem, heldBackClientIds, cleanedOffsets, compactionWaits, bucketPlace, bucketRefusal, tieringFailures, tieringGaps, unauditedCount, shareLosses, damageReport, verdict, coreLimit };
+  return { throttleTimeMs, errorCode, results, bucketProblem, heldBackClientIds, cleanedOffsets, compactionWaits, bucketPlace, bucketRefusal, tieringFailures, tieringGaps, unauditedCount, shareLosses, damageReport, verdict, coreLimit, unreachablePeers, publishedPorts };
 }
 
 function decodeDescribeLogDirsResponseDescribeLogDirsResult(reader: ByteReader, version: number): DescribeLogDirsResponseDescribeLogDirsResult {
@@ -756,6 +804,22 @@ function decodeDescribeLogDirsResponseCoreLimit(reader: ByteReader, version: num
   return { isStarved, runningPercent, waitingPercent, coreCount, hasSpareCore, brokerCount, conflictingFlag };
 }
 
+function decodeDescribeLogDirsResponseUnreachablePeer(reader: ByteReader, version: number): DescribeLogDirsResponseUnreachablePeer {
+  const nodeId: number = version >= 4 ? reader.int32() : 0;
+  const address: string = version >= 4 ? reader.compactString() : "";
+  const reason: string = version >= 4 ? reader.compactString() : "";
+  if (version >= 2) reader.skipTaggedFields();
+  return { nodeId, address, reason };
+}
+
+function decodeDescribeLogDirsResponsePublishedPort(reader: ByteReader, version: number): DescribeLogDirsResponsePublishedPort {
+  const listener: string = version >= 4 ? reader.compactString() : "";
+  const port: number = version >= 4 ? reader.int32() : 0;
+  const remoteClient: string | null = version >= 4 ? reader.compactNullableString() : "";
+  if (version >= 2) reader.skipTaggedFields();
+  return { listener, port, remoteClient };
+}
+
 export function encodeDescribeLogDirsResponse(writer: ByteWriter, message: DescribeLogDirsResponseInit, version: number): void {
   if (version < 1 || version > 5) throw new UnsupportedVersion("DescribeLogDirsResponse", version);
   const throttleTimeMs = message.throttleTimeMs;
@@ -779,6 +843,8 @@ export function encodeDescribeLogDirsResponse(writer: ByteWriter, message: Descr
   const damageReport = message.damageReport ?? null;
   const verdict = message.verdict ?? null;
   const coreLimit = message.coreLimit ?? null;
+  const unreachablePeers = message.unreachablePeers ?? [];
+  const publishedPorts = message.publishedPorts ?? [];
   if (version >= 2) {
     const hasBucketProblem = version >= 4 && bucketProblem !== null;
     const hasHeldBackClientIds = version >= 4 && heldBackClientIds.length !== 0;
@@ -793,7 +859,9 @@ export function encodeDescribeLogDirsResponse(writer: ByteWriter, message: Descr
     const hasDamageReport = version >= 4 && damageReport !== null;
     const hasVerdict = version >= 4 && verdict !== null;
     const hasCoreLimit = version >= 4 && coreLimit !== null;
-    writer.unsignedVarint((hasBucketProblem ? 1 : 0) + (hasHeldBackClientIds ? 1 : 0) + (hasCleanedOffsets ? 1 : 0) + (hasCompactionWaits ? 1 : 0) + (hasBucketPlace ? 1 : 0) + (hasBucketRefusal ? 1 : 0) + (hasTieringFailures ? 1 : 0) + (hasTieringGaps ? 1 : 0) + (hasUnauditedCount ? 1 : 0) + (hasShareLosses ? 1 : 0) + (hasDamageReport ? 1 : 0) + (hasVerdict ? 1 : 0) + (hasCoreLimit ? 1 : 0));
+    const hasUnreachablePeers = version >= 4 && unreachablePeers.length !== 0;
+    const hasPublishedPorts = version >= 4 && publishedPorts.length !== 0;
+    writer.unsignedVarint((hasBucketProblem ? 1 : 0) + (hasHeldBackClientIds ? 1 : 0) + (hasCleanedOffsets ? 1 : 0) + (hasCompactionWaits ? 1 : 0) + (hasBucketPlace ? 1 : 0) + (hasBucketRefusal ? 1 : 0) + (hasTieringFailures ? 1 : 0) + (hasTieringGaps ? 1 : 0) + (hasUnauditedCount ? 1 : 0) + (hasShareLosses ? 1 : 0) + (hasDamageReport ? 1 : 0) + (hasVerdict ? 1 : 0) + (hasCoreLimit ? 1 : 0) + (hasUnreachablePeers ? 1 : 0) + (hasPublishedPorts ? 1 : 0));
     if (hasBucketProblem) {
       const begin = writer.taggedFieldBegin(10001);
       writer.compactNullableString(bucketProblem);
@@ -859,6 +927,18 @@ export function encodeDescribeLogDirsResponse(writer: ByteWriter, message: Descr
     if (hasCoreLimit) {
       const begin = writer.taggedFieldBegin(10070);
       if (coreLimit === null) writer.taggedStructPresent(false); else { writer.taggedStructPresent(true); encodeDescribeLogDirsResponseCoreLimit(writer, coreLimit, version); }
+      writer.taggedFieldEnd(begin);
+    }
+    if (hasUnreachablePeers) {
+      const begin = writer.taggedFieldBegin(10080);
+      writer.compactArrayCount(unreachablePeers.length);
+      for (const element of unreachablePeers) encodeDescribeLogDirsResponseUnreachablePeer(writer, element, version);
+      writer.taggedFieldEnd(begin);
+    }
+    if (hasPublishedPorts) {
+      const begin = writer.taggedFieldBegin(10081);
+      writer.compactArrayCount(publishedPorts.length);
+      for (const element of publishedPorts) encodeDescribeLogDirsResponsePublishedPort(writer, element, version);
       writer.taggedFieldEnd(begin);
     }
   }
@@ -1117,5 +1197,31 @@ function encodeDescribeLogDirsResponseCoreLimit(writer: ByteWriter, message: Des
   const conflictingFlag = message.conflictingFlag === undefined ? "" : message.conflictingFlag;
   if (version < 4 && conflictingFlag !== "") throw new UnsupportedVersion("DescribeLogDirsResponse", version, "conflictingFlag");
   if (version >= 4) writer.compactNullableString(conflictingFlag);
+  if (version >= 2) writer.int8(0);
+}
+
+function encodeDescribeLogDirsResponseUnreachablePeer(writer: ByteWriter, message: DescribeLogDirsResponseUnreachablePeerInit, version: number): void {
+  const nodeId = message.nodeId ?? 0;
+  if (version < 4 && nodeId !== 0) throw new UnsupportedVersion("DescribeLogDirsResponse", version, "nodeId");
+  if (version >= 4) writer.int32(nodeId);
+  const address = message.address ?? "";
+  if (version < 4 && address !== "") throw new UnsupportedVersion("DescribeLogDirsResponse", version, "address");
+  if (version >= 4) writer.compactString(address);
+  const reason = message.reason ?? "";
+  if (version < 4 && reason !== "") throw new UnsupportedVersion("DescribeLogDirsResponse", version, "reason");
+  if (version >= 4) writer.compactString(reason);
+  if (version >= 2) writer.int8(0);
+}
+
+function encodeDescribeLogDirsResponsePublishedPort(writer: ByteWriter, message: DescribeLogDirsResponsePublishedPortInit, version: number): void {
+  const listener = message.listener ?? "";
+  if (version < 4 && listener !== "") throw new UnsupportedVersion("DescribeLogDirsResponse", version, "listener");
+  if (version >= 4) writer.compactString(listener);
+  const port = message.port ?? 0;
+  if (version < 4 && port !== 0) throw new UnsupportedVersion("DescribeLogDirsResponse", version, "port");
+  if (version >= 4) writer.int32(port);
+  const remoteClient = message.remoteClient === undefined ? "" : message.remoteClient;
+  if (version < 4 && remoteClient !== "") throw new UnsupportedVersion("DescribeLogDirsResponse", version, "remoteClient");
+  if (version >= 4) writer.compactNullableString(remoteClient);
   if (version >= 2) writer.int8(0);
 }

@@ -189,7 +189,7 @@ export const longRuns: readonly LongRun[] = [
     folders: ["apps/cli/image", "deploy", "tools/executable"],
     sources: [...inCompat("deploy", "testcontainers"), "apps/cli/image"],
     isForRelease: true,
-    full: compat("deploy-image deploy-compose deploy-testcontainers"),
+    full: compat("deploy-image deploy-docker deploy-systemd deploy-compose deploy-testcontainers"),
     slice: compat("deploy-image"),
   },
   {

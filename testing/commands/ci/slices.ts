@@ -40,7 +40,7 @@ export const furtherSlices: Readonly<Record<string, readonly Slice[]>> = {
     ["three-nodes-transactions", onThreeNodes("share transactions")],
   ],
   deploy: [["deploy-chart"], ["deploy-kubernetes"], ["deploy-alerts"], ["deploy-release"]],
-  image: [["deploy-compose"], ["deploy-testcontainers"]],
+  image: [["deploy-docker"], ["deploy-systemd"], ["deploy-compose"], ["deploy-testcontainers"]],
   security: [
     ["security-rights", compat("security-authorization security-tools security-metrics")],
     ["security-clients", compat("security-franz-go security-kafkajs gssapi")],

@@ -1,6 +1,8 @@
 #!/bin/sh
 # Starts the node of this pod. The pod's number gives its id, its roles and its addresses.
 set -eu
+# Linux drops a signal for process 1 while that has no handler. Images before 0.6 have no tini.
+if [ $$ = 1 ] && command -v tini > /dev/null; then exec tini -- sh "$0"; fi
 number=${POD_NAME##*-}
 file=/tmp/server.properties
 # Pods have host names of their own, so only a rack can tell that two share a machine.

@@ -2,9 +2,10 @@
 // query of each dashboard must return something. Only the times are shortened: scrapes come every 3 s, and alerts
 // do not wait. deploy/prometheus/alerts.test.yaml tests the waiting.
 import { once } from "node:events";
-import { readdirSync, readFileSync, writeFileSync } from "node:fs";
-import { connect } from "node:net";
+import { copyFileSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { type AddressInfo, connect, createServer } from "node:net";
 import { join } from "node:path";
+import { pipeline } from "node:stream";
 import { encodeSealed } from "@blumfeld/core/log";
 import pg from "pg";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -12,11 +13,13 @@ import { certificateEndingAt } from "../../../support/expiring-certificates.ts";
 import { databasePassword, startPostgresql } from "../connect/databases.ts";
 import { projectDir } from "../runner/cache.ts";
 import { mustRun, run } from "../runner/process.ts";
-import { addressOf, Container, removeContainers, until, volumeWith } from "./containers.ts";
+import { addressOf, Container, gatewayAddress, removeContainers } from "./containers.ts";
+import { mustOnMachine, onMachine, until, volumeWith } from "./machine/inside.ts";
 import { composeServices, deployDir } from "./rendered.ts";
 
 const read = (name: string): string => readFileSync(join(deployDir, "prometheus", name), "utf8");
 const containers: Record<string, Container> = {};
+let prometheusAddress: string;
 const fired = new Set<string>();
 const targets = volumeWith({ "machine.json": "[]" });
 /** The page of --cores waits 5 s for a broker. */
@@ -40,7 +43,9 @@ const chmodBucket = (mode: string): Promise<void> =>
   until(async () => void (await mustRun("chmod", ["-R", mode, bucket])));
 
 async function query(expression: string): Promise<{ metric: Record<string, string> }[]> {
-  const response = await fetch(`http://127.0.0.1:9090/api/v1/query?${new URLSearchParams({ query: expression })}`);
+  const response = await fetch(
+    `http://${prometheusAddress}:9090/api/v1/query?${new URLSearchParams({ query: expression })}`,
+  );
   expect(response.status, expression).toBe(200);
   return ((await response.json()) as { data: { result: { metric: Record<string, string> }[] } }).data.result;
 }
@@ -89,15 +94,12 @@ async function publish(): Promise<void> {
 }
 
 beforeAll(async () => {
-  await mustRun("mount", ["-t", "tmpfs", "-o", "size=64m,uid=10001,mode=755", "tmpfs", smallDisk]);
+  await mustOnMachine("mount", "-t", "tmpfs", "-o", "size=64m,uid=10001,mode=755", "tmpfs", smallDisk);
   const described = Object.entries(composeServices("compose.cluster.yaml"));
   for (const [name, { environment = {} }] of described.filter(([each]) => each.startsWith("kafka-"))) {
-    // The nodes share one network here, so each listens on its own address.
-    const own = JSON.parse(JSON.stringify(environment).replaceAll("0.0.0.0", addressOf(name)));
-    const second = name === "kafka-3" ? { KAFKA_LOG_DIRS: "/var/lib/blumfeld/data,/mnt" } : {};
-    const command = ["container", "run", "--metrics", `${name}:9400`];
+    const second: Record<string, string> = name === "kafka-3" ? { KAFKA_LOG_DIRS: "/var/lib/blumfeld/data,/mnt" } : {};
     const volumes = { "/var/lib/blumfeld": volumeWith(), "/mnt": smallDisk, "/srv": bucket };
-    containers[name] = new Container({ name, command, environment: { ...own, ...second, ...withBucket }, volumes });
+    containers[name] = new Container({ name, environment: { ...environment, ...second, ...withBucket }, volumes });
   }
   for (const node of Object.values(containers)) await node.healthy(["curl", "-sSf", `${node.spec.name}:9400/health`]);
   const services = described.filter(([name]) => !name.startsWith("kafka-"));
@@ -109,16 +111,14 @@ beforeAll(async () => {
       .replaceAll(/^ +for: .*\n/gm, "")
       .replaceAll(/(nodejs_eventloop_.*)\[5m\]/g, "$1[7s]"),
   });
+  const programs = volumeWith();
+  copyFileSync(join(process.env.DEPLOY_PROMETHEUS!, "prometheus"), join(programs, "prometheus"));
   await new Container({
     name: "prometheus",
-    entrypoint: [
-      "/opt/prometheus",
-      "--config.file=/mnt/prometheus.yml",
-      "--storage.tsdb.path=/tmp/data",
-      "--web.listen-address=127.0.0.1:9090",
-    ],
-    volumes: { "/opt": process.env.DEPLOY_PROMETHEUS!, "/mnt": settings, "/srv": targets },
+    entrypoint: ["/opt/prometheus", "--config.file=/mnt/prometheus.yml", "--storage.tsdb.path=/tmp/data"],
+    volumes: { "/opt": programs, "/mnt": settings, "/srv": targets },
   }).healthy(["curl", "-sSf", "127.0.0.1:9090/-/ready"]);
+  prometheusAddress = addressOf("prometheus");
   await until(async () => expect(await query("up == 1")).toHaveLength(described.length));
 });
 afterAll(removeContainers);
@@ -160,10 +160,13 @@ test("an open transaction that makes a slot keep its log", async () => {
   });
   await client.connect();
   await client.query("CREATE TABLE notes (id int PRIMARY KEY)");
+  // The database listens only on the loopback address, which a container cannot reach.
+  const relay = createServer((socket) => pipeline(socket, connect(database.port, "127.0.0.1"), socket, () => {}));
+  await once(relay.listen(0, gatewayAddress()).unref(), "listening");
   const config = {
     "connector.class": "PostgresCdc",
-    "database.hostname": "127.0.0.1",
-    "database.port": String(database.port),
+    "database.hostname": gatewayAddress(),
+    "database.port": String((relay.address() as AddressInfo).port),
     "database.user": "postgres",
     "database.password": databasePassword,
     "database.dbname": "postgres",
@@ -320,8 +323,8 @@ test("a machine with --cores: its page is valid, and alerts name the broker", as
   await until(async () => expect(await query('process_open_fds{job="machine"} / process_max_fds')).toHaveLength(2));
   expect(await query('ALERTS{job="machine", alertname!~"BlumfeldEventLoop.*"}')).toEqual([]);
   const pid = Number.parseInt(readFileSync(join(volume, "data-core-1/.lock"), "latin1"), 10);
-  process.kill(pid, "SIGSTOP");
-  await fires("BrokerDown", 'broker="1001"').finally(() => process.kill(pid, "SIGCONT"));
+  await machine.shell(`kill -STOP ${pid}`);
+  await fires("BrokerDown", 'broker="1001"').finally(() => machine.shell(`kill -CONT ${pid}`));
   writeFileSync(join(targets, "machine.json"), "[]");
   expect(await machine.stop(), machine.log()).toBe(0);
 });
@@ -369,7 +372,7 @@ test("a bucket that loses objects, and is handed over to another cluster", async
 test("faults of processes", async () => {
   const { mqtt, rest } = containers as Record<"mqtt" | "rest", Container>;
   await fires("EventLoopBlocked", 'blumfeld_service="rest"', () =>
-    mustRun("sh", ["-c", 'kill -STOP "$0"; sleep 2; kill -CONT "$0"', String(rest.pid)]),
+    rest.shell("pkill -STOP -x blum; sleep 2; pkill -CONT -x blum"),
   );
   await fires("EventLoopBusy", 'instance="kafka-1:9400"', () =>
     shell("curl -sSf --parallel --parallel-max 8 'kafka-1:9400/metrics?[1-500]' > /dev/null"),
@@ -401,9 +404,10 @@ test("faults of processes", async () => {
   );
   const sockets: ReturnType<typeof connect>[] = [];
   await fires("OpenFilesNearLimit", 'blumfeld_service="registry"', async () => {
-    const missing = 380 - readdirSync(`/proc/${registry.pid}/fd`).length;
+    const missing = 380 - Number(await registry.shell("ls /proc/1/fd | wc -l"));
+    const address = addressOf("registry");
     // The service closes a connection without requests after a while.
-    for (let count = 0; count < missing; count++) sockets.push(connect(8081, "127.0.0.1").on("error", () => {}));
+    for (let count = 0; count < missing; count++) sockets.push(connect(8081, address).on("error", () => {}));
     await Promise.all(sockets.map((socket) => socket.connecting && once(socket, "connect")));
   });
   for (const socket of sockets) socket.destroy();
@@ -434,12 +438,14 @@ test("faults of disks and brokers", async () => {
     blum topic create rolling --partitions 4 --set segment.ms=1
     blum topic create single --partitions 6 --replication-factor 1`);
   const filler = join(smallDisk, "filler");
-  expect(() => writeFileSync(filler, Buffer.alloc(64 * 1024 * 1024))).toThrow("ENOSPC");
+  expect((await onMachine("dd", "if=/dev/zero", `of=${filler}`, "bs=1M", "count=64")).output).toContain(
+    "No space left",
+  );
   for (const name of ["DiskAlmostFull", "DiskFull"]) await fires(name, 'logDirectory="/mnt"');
-  writeFileSync(filler, "");
+  await mustOnMachine("rm", filler);
   await until(async () => expect(await query("blumfeld_log_directory_full == 1")).toEqual([]));
   // The next segment of a log cannot be created.
-  await mustRun("chmod", ["-R", "a-w", smallDisk]);
+  await mustOnMachine("chmod", "-R", "a-w", smallDisk);
   await fires("LogDirectoryOffline", 'logDirectory="/mnt"', () =>
     Promise.all([0, 1, 2, 3].map((partition) => shell(`echo one | blum produce rolling --partition ${partition}`))),
   );

@@ -1,84 +1,78 @@
-// Runs what the Helm chart renders: nodes and services with TLS and logins, racks, access from outside, an upgrade
-// and scaling.
-import { randomBytes } from "node:crypto";
-import { once } from "node:events";
+// Installs the Helm chart on the machine's Kubernetes: nodes and services with TLS and logins, racks, access from
+// outside, a rolling restart, scaling and larger disks.
 import { readFileSync } from "node:fs";
-import { createServer } from "node:https";
-import type { AddressInfo } from "node:net";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { parse } from "yaml";
-import { addressOf, Container, removeContainers, until, volumeWith } from "./containers.ts";
-import { assignedUser, type Manifest, Release } from "./pods.ts";
-import { allServices, deployDir, renderChart, serviceNames } from "./rendered.ts";
+import { version } from "@blumfeld/core/base";
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
+import { parse, parseAllDocuments } from "yaml";
+import { Container, removeContainers } from "./containers.ts";
+import { machineShell, until, volumeWith } from "./machine/inside.ts";
+import { commands } from "./pages.ts";
+import { chart, expectNoLoss, Namespace, namespaceOfTest, setKubernetes, tagImage } from "./pods.ts";
+import { allServices, deployDir, type Manifest, renderChart, serviceNames } from "./rendered.ts";
 
 const name = "shop-blumfeld";
-const numbers = [0, 1, 2, 3];
+const firstNode = `${name}-broker-0`;
 const alertsFile = join(deployDir, "prometheus/alerts.yaml");
 
+/** Defines a resource of the Prometheus Operator, without its schema. */
+function operatorResource(kind: string): string {
+  const [group, plural] = ["monitoring.coreos.com", `${kind.toLowerCase()}s`];
+  const schema = { openAPIV3Schema: { type: "object", "x-kubernetes-preserve-unknown-fields": true } };
+  const versions = [{ name: "v1", served: true, storage: true, schema }];
+  return JSON.stringify({
+    apiVersion: "apiextensions.k8s.io/v1",
+    kind: "CustomResourceDefinition",
+    metadata: { name: `${plural}.${group}` },
+    spec: { group, scope: "Namespaced", names: { kind, plural }, versions },
+  });
+}
+
+beforeAll(() => setKubernetes("up"));
+afterAll(() => setKubernetes("down"));
+
 describe("with TLS and logins", () => {
-  let release: Release;
-  let nodes: Container[];
+  let space: Namespace;
   let client: Container;
-  const machines = createServer();
+  const inside = (script: string): Promise<string> => space.shell(firstNode, script);
+  const values = {
+    nodes: { count: 4 },
+    services: { ...allServices, registry: { enabled: true, replicas: 2 }, connect: { enabled: true, replicas: 2 } },
+    racks: { enabled: true },
+    external: { enabled: true, type: "NodePort", hosts: ["kafka.test"] },
+    apply: {
+      topics: { orders: { partitions: 8, configs: { "retention.ms": 604_800_000 } } },
+      users: { shop: { passwordVariable: "SHOP" } },
+      acls: ["allow User:shop all topic:orders", "allow User:shop all group:shop"],
+    },
+    applySecret: "passwords",
+  };
 
   beforeAll(async () => {
-    const values = {
-      nodes: { count: numbers.length },
-      services: { ...allServices, registry: { enabled: true, replicas: 2 }, connect: { enabled: true, replicas: 2 } },
-      racks: { enabled: true },
-      external: { enabled: true, hosts: numbers.map((number) => `kafka-${number}.test`) },
-      monitoring: { enabled: true },
-      apply: {
-        topics: { orders: { partitions: 8, configs: { "retention.ms": 604_800_000 } } },
-        users: { shop: { passwordVariable: "SHOP" } },
-        acls: ["allow User:shop all topic:orders", "allow User:shop all group:shop"],
-      },
-      applySecret: "passwords",
-    };
-    const passwords = `\n---\n{ kind: Secret, metadata: { name: passwords }, data: { SHOP: ${btoa("secret")} } }\n`;
-    const text = renderChart(values, "--set-file", `monitoring.rules=${alertsFile}`) + passwords;
-    const tls = new Release(text).secret(`${name}-tls`);
-    // Stands for the one request that a pod makes to Kubernetes.
-    machines.setSecureContext({ key: tls["tls-combined.pem"], cert: tls["tls-combined.pem"] });
-    machines.on("request", ({ headers, url }, response) => {
-      const number = /^\/api\/v1\/nodes\/machine-(\d)$/.exec(url!)?.[1];
-      const labels = { "topology.kubernetes.io/zone": `zone-${Number(number) % 3}`, other: "label" };
-      response.statusCode = number !== undefined && headers.authorization === "Bearer token" ? 200 : 403;
-      response.end(JSON.stringify({ metadata: { labels } }));
-    });
-    await once(machines.listen(0, "127.0.0.1"), "listening");
-    const port = String((machines.address() as AddressInfo).port);
-    release = new Release(text, {
-      environment: { KUBERNETES_SERVICE_HOST: "localhost", KUBERNETES_SERVICE_PORT: port },
-      account: { token: "token", "ca.crt": tls["ca.crt"]! },
-    });
-    for (const number of numbers) {
-      const { selector } = release.find("Service", `${name}-external-${number}`).spec;
-      addressOf(`kafka-${number}.test`, addressOf(selector["statefulset.kubernetes.io/pod-name"]));
-    }
-    nodes = await Promise.all(numbers.map((number) => release.start("StatefulSet", `${name}-broker`, number)));
-    for (const node of nodes) await release.ready(node);
-    const job = await release.start("Job", `${name}-apply`);
-    expect(await job.ended(), job.log()).toBe(0);
-    const shop = `bootstrap.servers=kafka-1.test:9094,kafka-2.test:9094
+    space = await Namespace.create("whole");
+    await space.kubectl("create", "secret", "generic", "passwords", "--from-literal=SHOP=secret");
+    await space.helm(chart, values);
+    await space.rolledOut();
+    const shop = `bootstrap.servers=kafka.test:31091,kafka.test:31092
       security.protocol=SASL_SSL\nssl.truststore.location=/mnt/ca.crt\nsasl.mechanism=SCRAM-SHA-512
       sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required username="shop" password="secret";`;
     client = new Container({
       name: "client",
       command: ["sleep", "infinity"],
       environment: { BLUM_COMMAND_CONFIG: "/mnt/shop" },
-      volumes: { "/mnt": volumeWith({ "ca.crt": tls["ca.crt"]!, shop }) },
+      volumes: { "/mnt": volumeWith({ "ca.crt": space.secret(`${name}-tls`)["ca.crt"]!, shop }) },
+      options: ["--add-host=kafka.test:192.0.2.1"],
     });
   });
+  beforeEach(({ onTestFailed }) => onTestFailed(async () => console.error(await space.describe())));
   afterAll(async () => {
     await removeContainers();
-    machines.close();
+    await space.remove();
   });
 
-  test("the nodes know their racks, and log no warning about their settings", async () => {
-    expect(await nodes[3]!.shell("blum cluster nodes")).toMatch(/zone-0[\s\S]*zone-1[\s\S]*zone-2[\s\S]*zone-0/);
-    for (const node of nodes) expect(node.log()).not.toContain('"setting"');
+  test("the nodes know their racks, and no pod logs a warning about its settings", async () => {
+    expect((await inside("blum cluster nodes")).match(/zone-a/g)).toHaveLength(4);
+    for (const { metadata } of space.list("pods")) expect(await space.log(metadata.name)).not.toContain('"setting"');
   });
 
   test("a client outside has the permissions of its user, and no others", async () => {
@@ -91,56 +85,52 @@ describe("with TLS and logins", () => {
   });
 
   test("the services work together, and Prometheus's login sees their metrics", async () => {
-    const pods = [];
-    for (const service of serviceNames)
-      for (let number = 0; number < release.find("StatefulSet", `${name}-${service}`).spec.replicas; number++)
-        pods.push(await release.start("StatefulSet", `${name}-${service}`, number));
-    for (const pod of pods) await release.ready(pod);
-    const health = [
-      "env",
-      "BLUM_SERVICE=rest",
-      `KAFKA_REST_LISTENERS=https://${name}-rest-0:8082`,
-      "blum",
-      "container",
-      "health",
-    ];
-    await client.healthy(health);
-    for (const pod of pods) expect(pod.log()).not.toContain('"setting"');
-
-    const passwords = release.secret(`${name}-auth`);
+    await inside(`BLUM_SERVICE=rest KAFKA_REST_LISTENERS=https://${name}-rest:8082 blumfeld-health`);
+    const passwords = space.secret(`${name}-auth`);
     const urlOf = (service: string): string =>
-      `https://${name}-${service}.data.svc:${release.find("Service", `${name}-${service}`).spec.ports[0].port}`;
+      `https://${name}-${service}.whole.svc:${space.find("service", `${name}-${service}`).spec.ports[0].port}`;
     const curl = (user: string): string =>
-      `curl -sS --fail-with-body --cacert /mnt/ca.crt -u ${user}:${passwords[user]}`;
+      `curl -sS --fail-with-body --cacert /etc/blumfeld-tls/ca.crt -u ${user}:${passwords[user]}`;
     const post = (url: string, body: unknown, type = "application/json"): Promise<string> =>
-      client.shell(`${curl("admin")} ${url} -H 'content-type: ${type}' -d @- <<'END'\n${JSON.stringify(body)}\nEND`);
+      inside(`${curl("admin")} ${url} -H 'content-type: ${type}' -d @- <<'END'\n${JSON.stringify(body)}\nEND`);
     const schema = JSON.stringify({ type: "record", name: "Visit", fields: [{ name: "city", type: "string" }] });
     // One instance of each pair does not lead, and forwards to the other.
     const config = { "connector.class": "FileStreamSink", topics: "COPY", file: "/tmp/out" };
     for (const number of [0, 1]) {
       const podOf = (service: string): string =>
-        `https://${name}-${service}-${number}.${name}-${service}-pods.data.svc`;
+        `https://${name}-${service}-${number}.${name}-${service}-pods.whole.svc`;
       await until(() => post(`${podOf("registry")}:8081/subjects/s${number}/versions`, { schema }));
       const avro = { "value.converter": "io.confluent.connect.avro.AvroConverter" };
       await post(`${podOf("connect")}:8083/connectors`, { name: `out${number}`, config: { ...config, ...avro } });
     }
-    await nodes[0]!.shell("blum topic create visits");
+    await inside("blum topic create visits");
     const records = { value_schema: schema, records: [{ value: { city: "Brno" } }] };
     await post(`${urlOf("rest")}/topics/visits`, records, "application/vnd.kafka.avro.v2+json");
     await post(`${urlOf("ksql")}/ksql`, {
       ksql: "CREATE STREAM v WITH (kafka_topic='visits', value_format='AVRO'); CREATE STREAM copy AS SELECT * FROM v;",
       streamsProperties: { "auto.offset.reset": "earliest" },
     });
-    const workers = pods.filter(({ spec }) => spec.name.includes("connect"));
     await until(async () => {
-      const files = await Promise.all(workers.map((worker) => worker.exec("cat", "/tmp/out")));
-      expect(files.map(({ output }) => output).join()).toContain("Brno");
+      const files = await Promise.all(
+        [0, 1].map((number) => space.shell(`${name}-connect-${number}`, "cat /tmp/out || true")),
+      );
+      expect(files.join()).toContain("Brno");
     });
     const job = `CREATE TABLE a (n INT) WITH ('connector'='datagen', 'rows-per-second'='1');
       CREATE TABLE b (n INT) WITH ('connector'='blackhole'); INSERT INTO b SELECT n FROM a`;
-    await nodes[0]!.shell(`BLUM_GATEWAY=${urlOf("sql")} blum sql --detach "${job}"`);
+    await inside(`BLUM_GATEWAY=${urlOf("sql")} blum sql --detach "${job}"`);
 
-    const endpoints = release.find("PodMonitor", name).spec.podMetricsEndpoints.slice(1);
+    // The cluster lacks the Prometheus Operator's resources.
+    const text = renderChart(
+      { ...values, monitoring: { enabled: true } },
+      "--set-file",
+      `monitoring.rules=${alertsFile}`,
+    );
+    const manifests: Manifest[] = parseAllDocuments(text.replaceAll(".data.svc", ".whole.svc")).map((document) =>
+      document.toJS(),
+    );
+    const specOf = (kind: string): Manifest => manifests.find((manifest) => manifest?.kind === kind).spec;
+    const endpoints = specOf("PodMonitor").podMetricsEndpoints.slice(1);
     expect(endpoints.map(({ tlsConfig }: Manifest) => tlsConfig.serverName)).toEqual(
       serviceNames.toSorted().map((service) => new URL(urlOf(service)).hostname.replace("-balancer", "")),
     );
@@ -148,123 +138,103 @@ describe("with TLS and logins", () => {
     for (const service of serviceNames) {
       const url = `${urlOf(service)}/metrics`;
       await until(async () =>
-        expect(await client.shell(`${curl("prometheus")} ${url}`)).toContain(
-          own[service] ?? "blumfeld_service_healthy 1",
-        ),
+        expect(await inside(`${curl("prometheus")} ${url}`)).toContain(own[service] ?? "blumfeld_service_healthy 1"),
       );
-      await expect(client.shell(`curl -sS --fail --cacert /mnt/ca.crt ${url}`)).rejects.toThrow("401");
+      await expect(inside(`curl -sS --fail --cacert /etc/blumfeld-tls/ca.crt ${url}`)).rejects.toThrow("401");
     }
     expect(
-      await client.shell(`curl -sS --fail --cacert /mnt/ca.crt -u shop:secret ${urlOf("sql")}/metrics`),
+      await inside(`curl -sS --fail --cacert /etc/blumfeld-tls/ca.crt -u shop:secret ${urlOf("sql")}/metrics`),
     ).not.toContain("job_name=");
-    expect(release.find("PrometheusRule", name).spec).toEqual(parse(readFileSync(alertsFile, "utf8")));
-    for (const pod of pods.toReversed()) expect(await pod.stop(), pod.log()).toBe(0);
   });
 
-  test("an upgrade that follows the probes loses no acknowledged record", async () => {
-    await client.shell("touch /tmp/on");
-    const writing = client.shell(
-      "n=0; while [ -e /tmp/on ]; do echo r$((++n)); sleep 0.02; done | tee /tmp/sent | blum produce orders",
+  test("a rolling restart loses no acknowledged record", async () => {
+    await expectNoLoss(
+      (script) => client.shell(script),
+      () => space.kubectl("rollout", "restart", `statefulset/${name}-broker`).then(() => space.rolledOut()),
     );
-    for (const number of numbers.toReversed()) {
-      expect(await nodes[number]!.stop(), nodes[number]!.log()).toBe(0);
-      nodes[number] = await release.start("StatefulSet", `${name}-broker`, number);
-      await release.ready(nodes[number]);
-    }
-    await client.shell("rm /tmp/on");
-    await writing;
-    const sent = (await client.shell("cat /tmp/sent")).trim().split("\n");
-    const read = await client.shell(`blum consume orders --from beginning --count ${sent.length + 1}`);
-    expect(read.trim().split("\n").toSorted()).toEqual(["hello", ...sent].toSorted());
   });
 });
 
 test("a lower count drains and unregisters the last brokers, and they get replicas again after a higher one", async () => {
-  onTestFinished(removeContainers);
+  const space = await namespaceOfTest("scaled");
   const settings = { "offsets.topic.num.partitions": 2, "transaction.state.log.num.partitions": 2 };
-  const chartOf = (count: number, previousCount = 0): string =>
-    renderChart({ nodes: { count, previousCount, controllers: 1, settings } });
-  const release = new Release(chartOf(5));
-  const start = (number: number) => release.start("StatefulSet", `${name}-broker`, number);
-  const hook = async (step: string, from: number, to: number, code = 0): Promise<string> => {
-    const job = await release.withJobsOf(chartOf(to, from)).start("Job", `${name}-${step}`);
-    expect(await job.ended(), job.log()).toBe(code);
-    return job.log();
-  };
-  const nodes = await Promise.all([0, 1, 2, 3, 4].map(start));
-  for (const node of nodes) await release.ready(node);
-  const shell = (script: string) => nodes[0]!.shell(script);
+  const scale = (count: number, hasBalancer = true): Promise<string> =>
+    space.helm(chart, {
+      nodes: { count, controllers: 1, settings },
+      services: { console: { enabled: false }, registry: { enabled: false }, balancer: { enabled: hasBalancer } },
+    });
+  await scale(5);
+  await space.rolledOut();
+  const shell = (script: string) => space.shell(firstNode, script);
   const facts = async (): Promise<{ nodeId: number; rack: string; replicaCount: number }[]> =>
     JSON.parse(await shell("blum cluster nodes --json"));
   const used = async () => (await facts()).flatMap((one) => (one.replicaCount > 0 ? one.nodeId : [])).toSorted();
-  const balancer = await release.start("StatefulSet", `${name}-balancer`);
   await until(async () => expect(await shell("blum cluster moves")).toContain("mode advise"));
   await shell("blum topic create orders --partitions 5; seq 100 | blum produce orders");
 
   await shell("blum topic create wide --replication-factor 5");
-  expect(await hook("drain", 5, 3, 1)).toContain("cannot be drained: wide-0 needs 5 brokers");
+  await expect(scale(3)).rejects.toThrow("pre-upgrade hooks failed");
+  expect(await space.log(`job/${name}-drain`)).toContain("cannot be drained: wide-0 needs 5 brokers");
   // No cordon is left, or the second topic would be refused.
   await shell("blum topic create wide2 --replication-factor 5; blum topic delete wide wide2");
 
-  expect(await hook("drain", 5, 3)).not.toContain("not cordoned");
+  await scale(3);
   expect(await used()).toEqual([1, 2, 3]);
-  await Promise.all([hook("remove", 5, 3), ...nodes.slice(3).map((node) => node.stop())]);
-  expect((await facts()).map(({ rack }) => rack).toSorted()).toEqual(["machine-0", "machine-1", "machine-2"]);
+  expect((await facts()).map(({ rack }) => rack)).toEqual(["machine", "machine", "machine"]);
   const read = await shell("blum consume orders --from beginning --count 100");
-  expect(new Set(read.trim().split("\n")).size).toBe(100);
+  expect(new Set(read.match(/^\d+$/gm)).size).toBe(100);
 
   // The balancer would lift the cordons too, but may be disabled.
-  expect(await balancer.stop(), balancer.log()).toBe(0);
-  await Promise.all([hook("admit", 3, 5), start(3), start(4)]);
+  await scale(5, false);
+  await space.rolledOut();
   await shell("blum cluster balance --sample 0 --yes");
   expect(await used()).toEqual([1, 2, 3, 4, 5]);
 });
 
 test("one node without TLS and logins, with the default services", async () => {
-  const release = new Release(
-    renderChart({ nodes: { count: 1, controllers: 1 }, tls: { enabled: false }, auth: { enabled: false } }),
-  );
-  const pods = await Promise.all(
-    ["broker", "registry", "balancer", "console"].map((part) => release.start("StatefulSet", `${name}-${part}`)),
-  );
-  for (const pod of pods) await release.ready(pod);
+  const space = await namespaceOfTest("small");
+  await space.helm(chart, { nodes: { count: 1, controllers: 1 }, tls: { enabled: false }, auth: { enabled: false } });
+  await space.rolledOut();
   expect(
-    await pods[0]!.shell("echo hello | blum produce a; blum consume a --group g --from beginning --count 1"),
+    await space.shell(firstNode, "echo hello | blum produce a; blum consume a --group g --from beginning --count 1"),
   ).toContain("hello");
-  await removeContainers();
 });
 
-test("pods run as a user that the cluster assigns, and Connect and SQL share the key for secrets", async () => {
-  onTestFinished(removeContainers);
-  const values = {
-    nodes: { count: 1, controllers: 1 },
-    user: { assigned: true },
-    secrets: { existingSecret: "key" },
-    services: {
-      registry: { enabled: false },
-      connect: { enabled: true },
-      sql: { enabled: true },
-      console: { ingress: { enabled: true, host: "console.test" } },
-    },
-  };
-  const data = { "secrets.key": btoa(randomBytes(32).toString("base64")) };
-  const key = JSON.stringify({ kind: "Secret", metadata: { name: "key" }, data });
-  const release = new Release(`${renderChart(values)}\n---\n${key}`);
-  const pods = await Promise.all(
-    ["broker", "connect", "sql", "console"].map((part) => release.start("StatefulSet", `${name}-${part}`)),
-  );
-  for (const pod of pods) await release.ready(pod);
-  const node = pods[0]!;
-  expect(await node.shell("id -u")).toBe(`${assignedUser}\n`);
+test("the manual's commands install the chart, enlarge its disks, and give Connect and SQL one key for secrets", async () => {
+  const space = await namespaceOfTest("data");
+  await tagImage(`registry.example/blumfeld:${version}`);
+  expect(await machineShell(commands.helmInstall)).toContain(`exec ${firstNode} -c broker -- blum doctor`);
+  await space.rolledOut();
+  const shell = (script: string) => space.shell(firstNode, script);
+  expect(await shell("blum doctor")).toContain("all 3 voters follow");
 
-  await node.shell(`echo hidden | BLUM_CONNECT=https://${name}-connect.data.svc:8083 blum secret set payments`);
-  const listed = await node.shell(`blum secret list --gateway https://${name}-sql.data.svc:8084`);
+  const larger = { nodes: { storage: { size: "100Gi" } } };
+  await expect(space.helm(chart, larger, "--reuse-values")).rejects.toThrow("updates to statefulset spec");
+  await machineShell("helm rollback shop --namespace data");
+  const { uid } = space.find("pod", firstNode).metadata;
+  await machineShell(commands.largerDisks);
+  expect(space.find("statefulset", `${name}-broker`).spec.volumeClaimTemplates[0].spec.resources.requests).toEqual({
+    storage: "100Gi",
+  });
+  expect(space.find("pod", firstNode).metadata.uid).toBe(uid);
+
+  for (const kind of ["PodMonitor", "PrometheusRule"]) await space.apply(operatorResource(kind));
+  await until(() => machineShell(commands.monitoring));
+  expect(space.find("prometheusrule", name).spec).toEqual(parse(readFileSync(alertsFile, "utf8")));
+
+  await machineShell(commands.secretsKey);
+  const ingress = { enabled: true, host: "console.test" };
+  const services = { connect: { enabled: true }, sql: { enabled: true }, console: { ingress } };
+  await space.helm(chart, { services }, "--reuse-values");
+  await space.rolledOut();
+  await shell(`echo hidden | BLUM_CONNECT=https://${name}-connect.data.svc:8083 blum secret set payments`);
+  const listed = await shell(`blum secret list --gateway https://${name}-sql.data.svc:8084`);
   expect(listed).toContain("payments");
   expect(listed).not.toMatch(/missing/i);
 
   // As an ingress controller passes a request on.
-  addressOf("console.test", addressOf(`${name}-console-0`));
-  const curl = "curl -sS --fail --cacert /etc/blumfeld-tls/ca.crt https://console.test:8080/metrics";
-  await expect(node.shell(curl)).rejects.toThrow("401");
-  expect(await node.shell(`${curl} -u "admin:$(cat /etc/blumfeld-auth/admin)"`)).toContain("blumfeld_service_healthy");
+  const route = `--connect-to console.test:8080:${name}-console:8080`;
+  const curl = `curl -sS --fail --cacert /etc/blumfeld-tls/ca.crt ${route} https://console.test:8080/metrics`;
+  await expect(shell(curl)).rejects.toThrow("401");
+  expect(await shell(`${curl} -u "admin:$(cat /etc/blumfeld-auth/admin)"`)).toContain("blumfeld_service_healthy");
 });

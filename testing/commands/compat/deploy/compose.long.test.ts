@@ -1,11 +1,11 @@
 // Starts the containers of public compose files with Blumfeld's image in place of theirs. compose-cases.yaml has the cases.
-import { chownSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import { parse } from "yaml";
-import { mustRun, run } from "../runner/process.ts";
-import { Bridge, removeBridges } from "./bridge.ts";
-import { Container, removeContainers, until, volumeWith } from "./containers.ts";
+import { mustRun } from "../runner/process.ts";
+import { Container, removeContainers } from "./containers.ts";
+import { onMachine, until, volumeWith } from "./machine/inside.ts";
 
 interface Described {
   readonly names: readonly [string, ...string[]];
@@ -33,10 +33,7 @@ interface Started {
   readonly container: Container;
 }
 
-afterEach(async () => {
-  await removeContainers();
-  removeBridges();
-});
+afterEach(removeContainers);
 
 const cases: readonly Case[] = parse(readFileSync(join(import.meta.dirname, "compose-cases.yaml"), "utf8"));
 const isService = ({ entrypoint = [], image }: Described): boolean =>
@@ -71,12 +68,14 @@ async function bytesOf(content: string): Promise<Buffer | string> {
 
 /** Creates all containers of a file, and starts its brokers. */
 async function create(containers: readonly Described[]): Promise<Started[]> {
-  const bridge = new Bridge();
   const all: Started[] = [];
   for (const described of containers) {
     const { command, entrypoint, files = {}, names, user, variables = {}, volumes = [] } = described;
     // These names stand for the machine whose published ports lead to the broker.
-    const network = bridge.join(all.length === 0 ? [...names, "broker.example", "host.docker.internal"] : names);
+    const aliases = all.length === 0 ? [...names, "broker.example", "host.docker.internal"] : names;
+    const mounts = Object.fromEntries(volumes.map((path) => [path, volumeWith()]));
+    for (const [path, content] of Object.entries(files))
+      mounts[path] = join(volumeWith({ file: await bytesOf(content) }), "file");
     const container = new Container({
       // Docker takes a service's name with an underscore only as an alias.
       name: names[0].replaceAll("_", "-"),
@@ -84,27 +83,21 @@ async function create(containers: readonly Described[]): Promise<Started[]> {
       entrypoint,
       command,
       user,
-      network,
+      aliases,
       startsLater: true,
-      volumes: Object.fromEntries(volumes.map((path) => [path, volumeWith()])),
+      volumes: mounts,
     });
-    for (const [path, content] of Object.entries(files)) {
-      mkdirSync(dirname(container.root + path), { recursive: true });
-      writeFileSync(container.root + path, await bytesOf(content));
-      chownSync(container.root + path, 10_001, 0);
-    }
     all.push({ described, container });
   }
   for (const { container, described } of all) if (isBroker(described)) container.start();
   return all;
 }
 
-/** Runs this machine's kcat in the network of a container. */
-function kcat({ spec }: Container, script: string) {
-  const withHosts = `mount --bind ${spec.network?.hostsFile} /etc/hosts && ${script}`;
-  return run("unshare", ["--mount", "nsenter", `--net=${spec.network?.namespaceFile}`, "sh", "-c", withHosts], {
-    deadlineMs: 60_000,
-  });
+/** Runs the real kcat, which the machine has, with the network and the names of a container. */
+function kcat(container: Container, script: string) {
+  const [pid = "", hosts, resolver] = container.inspect("{{.State.Pid}} {{.HostsPath}} {{.ResolvConfPath}}").split(" ");
+  const withNames = `mount --bind ${hosts} /etc/hosts && mount --bind ${resolver} /etc/resolv.conf && ${script}`;
+  return onMachine("timeout", "60", "nsenter", "--target", pid, "--net", "unshare", "--mount", "sh", "-c", withNames);
 }
 
 /** The address and the protocol of each listener that a broker's variables advertise. */
@@ -149,7 +142,7 @@ async function expectRunning(all: readonly Started[], { client, lacksGroups }: P
   await until(async () =>
     expect((await kcat(container, `kcat -L ${options}`)).output).toContain(` ${brokers.length} brokers:`),
   );
-  writeFileSync(`${container.root}/tmp/client`, propertiesOf(options));
+  await container.shell(`cat > /tmp/client <<'END'\n${propertiesOf(options)}\nEND`);
   await container.shell(`blum topic create probe ${/-b \S+/.exec(options)} --command-config /tmp/client`);
   const source = lacksGroups === true ? "-C -t probe" : "-G g probe";
   const script = `echo hello | kcat -P -t probe ${options} && kcat -q -o beginning -c 1 ${options} ${source}`;
@@ -182,5 +175,6 @@ test("the lines that the refusal of several brokers prints make them one cluster
     });
     changed.push({ ...described, variables: { ...described.variables, ...Object.fromEntries(added) } });
   }
+  await removeContainers();
   await expectRunning(await create(changed));
 });

@@ -5,8 +5,17 @@ import { join } from "node:path";
 import { afterAll, expect, test, vi } from "vitest";
 import { parseAllDocuments } from "yaml";
 import { mustRun } from "../runner/process.ts";
-import type { Manifest } from "./pods.ts";
-import { allServices, chartDir, composeServices, deployDir, managedValues, renderChart } from "./rendered.ts";
+import { otherCommands } from "./pages.ts";
+import { plainManifest, plainManifestFile } from "./plain-manifest.ts";
+import {
+  allServices,
+  chartDir,
+  composeServices,
+  deployDir,
+  type Manifest,
+  managedValues,
+  renderChart,
+} from "./rendered.ts";
 
 vi.setConfig({ testTimeout: 600_000 });
 const work = mkdtempSync(join(tmpdir(), "blumfeld-deploy-"));
@@ -38,10 +47,18 @@ function manifestsOf(values: object): Manifest[] {
 // The newest version, and the oldest that cloud providers still offer.
 test.each(["1.37", "1.30"])("the manifests and the chart fit the schemas of Kubernetes %s", async (version) => {
   const nodePorts = { external: { enabled: true, type: "NodePort", hosts: ["a.test"] } };
-  const plain = readFileSync(join(deployDir, "kubernetes/blumfeld.yaml"), "utf8");
+  const plain = readFileSync(plainManifestFile, "utf8");
   const file = join(work, "all.yaml");
   writeFileSync(file, plain + [full, small, nodePorts, managedValues].map((values) => renderChart(values)).join(""));
   expect(await mustRun("kubernetes-validate", ["--strict", "-k", version, file])).not.toMatch(/ERROR|WARN/);
+});
+
+test("blumfeld.yaml is what plain-manifest.ts generates from the chart", () => {
+  expect(readFileSync(plainManifestFile, "utf8")).toBe(plainManifest());
+});
+
+test("each command of the deployment's pages belongs to a test", () => {
+  expect(otherCommands()).toEqual([]);
 });
 
 test("helm lint finds nothing", async () => {

@@ -1,11 +1,11 @@
 // Runs the image with the variables, health checks and volumes that compose files for the images of Apache Kafka and
 // Confluent have: the examples in Kafka's repository, and Confluent's cp-all-in-one.
-import { chownSync, existsSync, readFileSync } from "node:fs";
+import { chownSync, existsSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import { mustRun } from "../runner/process.ts";
-import { Container, removeContainers, until, volumeWith } from "./containers.ts";
-import { composeServices, deployDir, serviceNames } from "./rendered.ts";
+import { Container, removeContainers } from "./containers.ts";
+import { until, volumeWith } from "./machine/inside.ts";
 
 afterEach(removeContainers);
 
@@ -34,10 +34,12 @@ const roundTrip = (options: string): string =>
 test("without variables: no root, a health check, a clean stop, and data in the volume", async () => {
   const volumes = { "/var/lib/blumfeld": volumeWith() };
   const node = await new Container({ name: "broker", volumes, isReadOnly: true }).healthy();
-  expect(readFileSync(`/proc/${node.pid}/status`, "utf8")).toMatch(/^Uid:\t10001\t/m);
+  expect(await node.shell("ps -o uid= -C blum")).toMatch(/^ *10001\n/);
+  await until(() => expect(node.inspect("{{.State.Health.Status}}")).toBe("healthy"));
   expect(await node.shell(roundTrip("-b broker:9092"))).toContain("hello");
   expect(await node.stop()).toBe(0);
-  expect(await node.exec("blum", "container", "health")).toMatchObject({ code: 1 });
+  for (const command of [["container", "health"], ["blumfeld-health"]])
+    expect(await new Container({ name: "idle", command }).ended()).toBe(1);
   await new Container({ name: "broker", volumes }).healthy();
   for (const command of [
     ["topic", "list"],
@@ -270,47 +272,4 @@ test("Debezium's image: a node with its roles, its volume and its tools", async 
   expect(await node.shell(roundTrip("-b broker:9092"))).toContain("hello");
   expect(await node.shell("/kafka/bin/kafka-topics.sh --bootstrap-server broker:9092 --list")).toContain("orders");
   expect(existsSync(join(data, "3/orders-0"))).toBe(true);
-});
-
-test("compose.yaml: the health check waits for all services", async () => {
-  const { command, environment = {}, healthcheck, ports } = composeServices("compose.yaml").blumfeld!;
-  const node = await new Container({ name: "blumfeld", command: command!, environment }).healthy(
-    healthcheck!.test.slice(1),
-  );
-  for (const { target } of ports.slice(1))
-    expect(await node.shell(`curl -sS --fail blumfeld:${target}/health`)).not.toBe("");
-  expect(await node.stop(), node.log()).toBe(0);
-});
-
-test("the commands of the systemd units start with the settings beside them", async () => {
-  const read = (name: string): string => readFileSync(join(deployDir, "systemd", name), "utf8");
-  const start = (unit: string, name: string, folder: string, file: string): Container => {
-    const settingOf = (key: string): string =>
-      new RegExp(`^${key}=(.*)$`, "m").exec(read(unit))![1]!.replace("%i", name);
-    const settings = volumeWith({ [file]: read(`settings/${name}.properties`) });
-    const entrypoint = settingOf("ExecStart")
-      .replace(/\$\{CREDENTIALS_DIRECTORY\}/, folder)
-      .split(" ");
-    const volumes = { [folder]: settings, [`/var/lib/${settingOf("StateDirectory")}`]: volumeWith() };
-    return new Container({ name, entrypoint, volumes, isReadOnly: true });
-  };
-  const broker = await start("blumfeld.service", "server", "/etc/blumfeld", "server.properties").healthy();
-  const services = serviceNames.map((name) => start("blumfeld@.service", name, "/run/credentials", "settings"));
-  for (const service of services)
-    await service.healthy(["env", `BLUM_SERVICE=${service.spec.name}`, "blum", "container", "health"]);
-  for (const each of [...services, broker])
-    expect([await each.stop(), each.log()]).toEqual([0, expect.not.stringContaining('"setting"')]);
-});
-
-test("--cores writes only to the systemd unit's folder if log.dirs is a folder in it", async () => {
-  const given = readFileSync(join(deployDir, "systemd/settings/server.properties"), "utf8");
-  const file = `${given.replace(/^log.dirs=.*/m, "$&/data")}blumfeld.cores.port.step=10\n`;
-  const machine = await new Container({
-    name: "machine",
-    command: ["start", "--config=/mnt/file", "--metrics=127.0.0.1:9400", "--cores=2"],
-    volumes: { "/mnt": volumeWith({ file }), "/var/lib/blumfeld": volumeWith() },
-    isReadOnly: true,
-  }).healthy();
-  expect(await machine.shell("ls /var/lib/blumfeld")).toContain("data-core-1");
-  expect(await machine.stop(), machine.log()).toBe(0);
 });

@@ -1,116 +1,148 @@
-// Starts the pods of rendered manifests as containers: with their commands, variables, volumes and probes. Pods share
-// one network here, so 0.0.0.0 in their ConfigMaps becomes the pod's own loopback address.
-import { expect } from "vitest";
-import { parseAllDocuments } from "yaml";
-import { addressOf, Container, volumeWith } from "./containers.ts";
+// A namespace of the machine's Kubernetes, with the commands that its tests need.
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, onTestFinished } from "vitest";
+import { projectDir } from "../runner/cache.ts";
+import { machineShell, mustOnMachine, onMachineNow, until, volumeWith } from "./machine/inside.ts";
+import type { Manifest } from "./rendered.ts";
 
-// biome-ignore lint/suspicious/noExplicitAny: Kubernetes' schemas check these objects in files.long.test.ts.
-export type Manifest = any;
+/** The chart's path on the machine. */
+export const chart = "deploy/helm/blumfeld";
+const nodeScript = "testing/commands/compat/deploy/machine/kubernetes-node.sh";
 
-/** What Kubernetes itself would add to a pod. */
-export interface Surroundings {
-  readonly environment: Readonly<Record<string, string>>;
-  /** The files of a projected volume. */
-  readonly account: Readonly<Record<string, string>>;
+export async function setKubernetes(state: "up" | "down"): Promise<void> {
+  await mustOnMachine("bash", "-c", readFileSync(join(projectDir, nodeScript), "utf8"), "kubernetes-node.sh", state);
 }
 
-/** For a pod that names no user: an id like those that OpenShift assigns. */
-export const assignedUser = 1_000_680_000;
+/** Gives this checkout's image another name in Kubernetes, as if a registry had it. */
+export const tagImage = (name: string): Promise<string> =>
+  machineShell(
+    `ctr -a /run/pods/containerd.sock -n k8s.io images tag --force docker.io/library/blumfeld:latest ${name}`,
+  );
 
-export class Release {
-  readonly manifests: readonly Manifest[];
-  readonly #surroundings: Surroundings;
-  readonly #claims = new Map<string, string>();
+export class Namespace {
+  readonly name: string;
 
-  constructor(text: string, surroundings: Surroundings = { environment: {}, account: {} }) {
-    this.manifests = parseAllDocuments(text).flatMap((document) => document.toJS() ?? []);
-    this.#surroundings = surroundings;
-    for (const { metadata, spec } of this.manifests.filter(({ kind }) => kind === "StatefulSet")) {
-      for (let number = 0; number < spec.replicas; number++) {
-        const pod = `${metadata.name}-${number}`;
-        addressOf(`${pod}.${this.find("Service", spec.serviceName).metadata.name}.data.svc`, addressOf(pod));
-      }
-      const labels = Object.entries(spec.template.metadata.labels).map(String);
-      // A Service leads to the first pod that it selects.
-      for (const service of this.manifests.filter(({ kind }) => kind === "Service"))
-        if (Object.entries(service.spec.selector).every((pair) => labels.includes(String(pair))))
-          addressOf(`${service.metadata.name}.data.svc`, addressOf(`${metadata.name}-0`));
-    }
+  private constructor(name: string) {
+    this.name = name;
   }
 
-  /** The Jobs of an upgrade to `text`, which find this release's ConfigMaps and Secrets. */
-  withJobsOf(text: string): Release {
-    const jobs = new Release(text).manifests.filter(({ kind }) => kind === "Job");
-    return new Release([...jobs, ...this.manifests].map((each) => JSON.stringify(each)).join("\n---\n"));
+  /** The namespace enforces the Pod Security level `restricted`. */
+  static async create(name: string): Promise<Namespace> {
+    await machineShell(`kubectl create namespace ${name}
+      kubectl label namespace ${name} pod-security.kubernetes.io/enforce=restricted`);
+    return new Namespace(name);
+  }
+
+  kubectl(...args: readonly string[]): Promise<string> {
+    return mustOnMachine("kubectl", "--namespace", this.name, ...args);
+  }
+
+  apply(manifest: string): Promise<string> {
+    return this.kubectl("apply", "--filename", join(volumeWith({ manifest }), "manifest"));
+  }
+
+  /** Installs or upgrades the release `shop`, and waits for its hooks. */
+  helm(folder: string, values: object, ...options: readonly string[]): Promise<string> {
+    const file = join(volumeWith({ values: JSON.stringify(values) }), "values");
+    const place = ["--namespace", this.name, "--timeout=9m", "--values", file];
+    return mustOnMachine("helm", "upgrade", "--install", "shop", folder, ...place, ...options);
+  }
+
+  list(kind: string): Manifest[] {
+    return JSON.parse(onMachineNow("kubectl", "--namespace", this.name, "get", kind, "--output=json")).items;
   }
 
   find(kind: string, name: string): Manifest {
-    const found = this.manifests.find((each) => each.kind === kind && each.metadata.name === name);
-    expect(found, `${kind} ${name}`).toBeDefined();
-    return found;
+    return JSON.parse(onMachineNow("kubectl", "--namespace", this.name, "get", kind, name, "--output=json"));
   }
 
   secret(name: string): Record<string, string> {
-    const pairs = Object.entries<string>(this.find("Secret", name).data);
+    const pairs = Object.entries<string>(this.find("secret", name).data);
     return Object.fromEntries(pairs.map(([key, value]) => [key, Buffer.from(value, "base64").toString()]));
   }
 
-  /** Runs the pod's init containers, and starts its container. */
-  async start(kind: "StatefulSet" | "Job", name: string, number = 0): Promise<Container> {
-    const { template, volumeClaimTemplates = [] } = this.find(kind, name).spec;
-    const pod = `${name}-${number}`;
-    const folders = new Map<string, string>(
-      template.spec.volumes.map((each: Manifest) => [each.name, this.#volume(each, pod)]),
-    );
-    if (!this.#claims.has(pod)) this.#claims.set(pod, volumeWith());
-    for (const { metadata } of volumeClaimTemplates) folders.set(metadata.name, this.#claims.get(pod)!);
-    const fields: Record<string, string> = { "metadata.name": pod, "spec.nodeName": `machine-${number}` };
-    const start = ({ args, command, env = [], envFrom = [], securityContext, volumeMounts }: Manifest): Container => {
-      const environment = Object.assign(
-        { ...this.#surroundings.environment },
-        ...envFrom.map(({ secretRef }: Manifest) => this.secret(secretRef.name)),
-        ...env.map((each: Manifest) => ({ [each.name]: each.value ?? fields[each.valueFrom.fieldRef.fieldPath] })),
-      );
-      return new Container({
-        name: pod,
-        environment,
-        entrypoint: command,
-        command: args?.map((word: string) => word.replaceAll(/\$\((\w+)\)/g, (_, variable) => environment[variable])),
-        user: String(template.spec.securityContext.runAsUser ?? assignedUser),
-        isReadOnly: securityContext.readOnlyRootFilesystem,
-        volumes: Object.fromEntries(volumeMounts.map((each: Manifest) => [each.mountPath, folders.get(each.name)!])),
-      });
-    };
-    for (const each of template.spec.initContainers ?? []) {
-      const container = start(each);
-      expect(await container.ended(), container.log()).toBe(0);
-    }
-    return start(template.spec.containers[0]);
+  /** Waits until every pod has its newest template and is ready. */
+  async rolledOut(): Promise<void> {
+    for (const { kind, metadata } of this.list("statefulsets,deployments"))
+      await this.kubectl("rollout", "status", `${kind}/${metadata.name}`, "--timeout=9m");
   }
 
-  /** Waits until the pod's three probes succeed. */
-  async ready(pod: Container): Promise<void> {
-    const [container] = this.find("StatefulSet", pod.spec.name.replace(/-\d+$/, "")).spec.template.spec.containers;
-    for (const probe of ["startupProbe", "readinessProbe", "livenessProbe"]) {
-      const { path, port, scheme = "HTTP" } = container[probe].httpGet;
-      const { containerPort } = container.ports.find(({ name }: Manifest) => name === port);
-      const url = `${scheme.toLowerCase()}://${addressOf(pod.spec.name)}:${containerPort}${path}`;
-      await pod.healthy(["curl", "--silent", "--show-error", "--fail", "--insecure", "--max-time", "5", url]);
-    }
+  /** Runs a shell command in the pod, which must succeed, and returns its output. */
+  shell(pod: string, script: string): Promise<string> {
+    return this.kubectl("exec", "--quiet", pod, "--", "bash", "-eo", "pipefail", "-c", script);
   }
 
-  #volume({ configMap, projected, secret }: Manifest, pod: string): string {
-    if (projected !== undefined) return volumeWith(this.#surroundings.account);
-    if (configMap !== undefined) {
-      const files = Object.entries<string>(this.find("ConfigMap", configMap.name).data);
-      return volumeWith(
-        Object.fromEntries(files.map(([name, text]) => [name, text.replaceAll("0.0.0.0", addressOf(pod))])),
-      );
-    }
-    if (secret === undefined) return volumeWith();
-    const all = this.secret(secret.secretName);
-    return volumeWith(
-      secret.items ? Object.fromEntries(secret.items.map(({ key, path }: Manifest) => [path, all[key]])) : all,
-    );
+  log(pod: string): Promise<string> {
+    return this.kubectl("logs", pod, "--all-containers");
   }
+
+  /** The state of the pods and the ends of their logs, for a test that has failed. */
+  describe(): Promise<string> {
+    return machineShell(`kubectl -n ${this.name} get pods; kubectl -n ${this.name} get events --field-selector type=Warning | tail
+      for pod in $(kubectl -n ${this.name} get pods -o name); do kubectl -n ${this.name} logs --prefix --tail=8 $pod || true; done`);
+  }
+
+  async remove(): Promise<void> {
+    await this.kubectl("delete", "statefulsets,deployments,jobs", "--all", "--cascade=orphan");
+    await this.kubectl("delete", "pods", "--all", "--grace-period=1");
+  }
+}
+
+/** Creates a namespace for the current test. */
+export async function namespaceOfTest(name: string): Promise<Namespace> {
+  const space = await Namespace.create(name);
+  onTestFinished(async ({ task }) => {
+    if (task.result?.state === "fail") console.error(await space.describe());
+    await space.remove();
+  });
+  return space;
+}
+
+type Shell = (script: string) => Promise<string>;
+
+/** Starts a pod for the commands of a client. With `release`, it logs in as that release's administrator. */
+export async function clientPod(
+  space: Namespace,
+  { bootstrap, release }: { bootstrap?: string; release?: string },
+): Promise<Shell> {
+  const sources = {
+    "/etc/blumfeld": { configMap: { name: `${release}-broker` } },
+    "/etc/blumfeld-tls": { secret: { secretName: `${release}-tls` } },
+    "/etc/blumfeld-auth": { secret: { secretName: `${release}-auth` } },
+  };
+  const mounts = release === undefined ? [] : Object.entries(sources);
+  const variable =
+    release === undefined
+      ? { name: "BLUM_BOOTSTRAP", value: bootstrap }
+      : { name: "BLUM_COMMAND_CONFIG", value: "/etc/blumfeld/admin.properties" };
+  const container = {
+    name: "client",
+    image: "blumfeld:8.0.0",
+    args: ["sleep", "infinity"],
+    env: [variable],
+    securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ["ALL"] } },
+    volumeMounts: mounts.map(([mountPath], at) => ({ name: `v${at}`, mountPath })),
+  };
+  const spec = {
+    containers: [container],
+    securityContext: { runAsNonRoot: true, seccompProfile: { type: "RuntimeDefault" } },
+    volumes: mounts.map(([, source], at) => ({ name: `v${at}`, ...source })),
+  };
+  // The namespace's service account appears a moment after the namespace.
+  await until(() => space.apply(JSON.stringify({ apiVersion: "v1", kind: "Pod", metadata: { name: "client" }, spec })));
+  await space.kubectl("wait", "--for=condition=Ready", "pod/client", "--timeout=5m");
+  return (script) => space.shell("client", script);
+}
+
+/** Writes to `orders` while `work` runs. Every record must be acknowledged, and be in the topic once. */
+export async function expectNoLoss(client: Shell, work: () => Promise<unknown>): Promise<void> {
+  await client("touch /tmp/on");
+  const lines = "n=0; while [ -e /tmp/on ]; do echo r$((++n)); sleep 0.05; done";
+  const writing = client(`${lines} | tee /tmp/sent | blum produce orders`);
+  await Promise.all([writing, work().finally(() => client("rm /tmp/on"))]);
+  const sent = (await client("cat /tmp/sent")).trim().split("\n");
+  const read = (await client("blum consume orders --from beginning --exit")).match(/^r\d+$/gm);
+  expect(read?.toSorted()).toEqual(sent.toSorted());
+  console.log(`${sent.length} of ${sent.length} records were read once`);
 }

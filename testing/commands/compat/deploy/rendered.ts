@@ -3,6 +3,9 @@ import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { projectDir } from "../runner/cache.ts";
 
+// biome-ignore lint/suspicious/noExplicitAny: Kubernetes' schemas check these objects in files.long.test.ts.
+export type Manifest = any;
+
 export const deployDir = join(projectDir, "deploy");
 export const chartDir = join(deployDir, "helm/blumfeld");
 export const serviceNames = ["registry", "catalog", "connect", "rest", "mqtt", "sql", "ksql", "balancer", "console"];

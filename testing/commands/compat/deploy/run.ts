@@ -1,16 +1,15 @@
-// npm run check -- compat deploy: checks the files of deploy/ with the real tools, and runs what they describe. No container
-// engine, kubelet or systemd runs: containers.ts says what stands for them.
-import { mkdtempSync, readdirSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+// npm run check -- compat deploy: checks the files of deploy/ with the real tools, and runs them under a real
+// Docker, Kubernetes and systemd, on the machine of machine/machine.sh.
+import { readdirSync } from "node:fs";
 import { delimiter, join } from "node:path";
-import { cached, projectDir, requireTool } from "../runner/cache.ts";
-import { judge } from "../runner/checks.ts";
+import { cached, requireTool } from "../runner/cache.ts";
+import { type Check, judge } from "../runner/checks.ts";
 import { fetchFromConda } from "../runner/conda.ts";
 import { requireProgram } from "../runner/debian.ts";
 import { mustRun, run } from "../runner/process.ts";
 import type { ClientReport } from "../runner/report.ts";
 import { runTests } from "../runner/vitest.ts";
-import { fetchKubernetes } from "./kubernetes-programs.ts";
+import { machineDir, withMachine } from "./machine/machine.ts";
 import { fetchTestcontainersPrograms } from "./testcontainers-programs.ts";
 
 /** Starts nothing, and so needs no root. */
@@ -18,6 +17,8 @@ export const deployFilesRun = "deploy-files";
 export const deployRuns = [
   deployFilesRun,
   "deploy-image",
+  "deploy-docker",
+  "deploy-systemd",
   "deploy-compose",
   "deploy-testcontainers",
   "deploy-chart",
@@ -25,6 +26,8 @@ export const deployRuns = [
   "deploy-alerts",
   "deploy-release",
 ];
+
+const runsOnHost = [deployFilesRun, "deploy-release"];
 
 /** Each release of this package from PyPI has the schemas of all Kubernetes versions. */
 const validator = "kubernetes-validate==1.37.0";
@@ -52,40 +55,34 @@ async function fetchPrometheus(): Promise<string> {
 
 export async function runDeploy(names: ReadonlySet<string>, say: (line: string) => void): Promise<ClientReport> {
   const startedMs = performance.now();
+  const has = (pattern: RegExp): boolean => [...names].some((name) => pattern.test(name));
   const prometheus = await fetchPrometheus();
   const helm = await fetchFromConda("helm", "kubernetes-helm=4");
   const compose = await fetchFromConda("docker-compose", "docker-compose");
-  const kubernetes = names.has("deploy-kubernetes") ? await fetchKubernetes() : [];
-  const PATH = [process.env.PATH, prometheus, helm, compose, ...kubernetes, await fetchValidator()].join(delimiter);
+  const PATH = [process.env.PATH, prometheus, helm, compose, await fetchValidator()].join(delimiter);
   await requireProgram("systemd-analyze", ["--version"], "systemd");
-  const hasContainers = [...names].some((name) => /-(image|compose|testcontainers|chart|alerts)$/.test(name));
-  const testcontainers = names.has("deploy-testcontainers") ? await fetchTestcontainersPrograms() : null;
-  const work = mkdtempSync(join(tmpdir(), "blumfeld-deploy-"));
-  try {
-    const built = join(work, "out");
-    if (hasContainers) {
-      if (process.getuid?.() !== 0) throw new Error(`only root can mount the image; others can run ${deployFilesRun}`);
-      await requireProgram("ip", ["-V"], "iproute2");
-      await requireProgram("curl", ["--version"], "curl");
-      await requireProgram("nc", ["-h"], "netcat-openbsd");
-      await requireProgram("kcat", ["-V"], "kcat");
-      await mustRun("npm", ["run", "executable", "--", join(built, "blum")], { cwd: projectDir });
-    }
-    const checks = await runTests({
-      files: [...names].map((name) => `testing/commands/compat/deploy/${name.replace("deploy-", "")}.long.test.ts`),
-      through: hasContainers || kubernetes.length > 0 ? ["unshare", "--mount", "--net"] : [],
+  await requireProgram("kcat", ["-V"], "kcat");
+  const testcontainers = has(/testcontainers/) ? await fetchTestcontainersPrograms() : null;
+  const test = (chosen: readonly string[], through: readonly string[] = []): Promise<Check[]> =>
+    runTests({
+      files: chosen.map((name) => `testing/commands/compat/deploy/${name.replace("deploy-", "")}.long.test.ts`),
+      through,
       env: {
         PATH,
-        DEPLOY_BUILT: built,
+        MACHINE: machineDir,
         DEPLOY_PROMETHEUS: prometheus,
         DEPLOY_TESTCONTAINERS: JSON.stringify(testcontainers),
         KUBECONFIG: "/dev/null",
       },
-      deadlineMs: 45 * 60_000,
+      deadlineMs: 90 * 60_000,
       print: say,
     });
-    return { client: "deploy", outcomes: judge(checks, []), seconds: (performance.now() - startedMs) / 1000 };
-  } finally {
-    rmSync(work, { recursive: true, force: true });
-  }
+  const onHost = [...names].filter((name) => runsOnHost.includes(name));
+  const inMachine = [...names].filter((name) => !runsOnHost.includes(name));
+  const needs = { kubernetes: has(/chart|kubernetes/) };
+  const checks = [
+    ...(onHost.length === 0 ? [] : await test(onHost)),
+    ...(inMachine.length === 0 ? [] : await withMachine(needs, (through) => test(inMachine, through))),
+  ];
+  return { client: "deploy", outcomes: judge(checks, []), seconds: (performance.now() - startedMs) / 1000 };
 }

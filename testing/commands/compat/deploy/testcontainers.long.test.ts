@@ -1,11 +1,13 @@
-// The published Kafka modules of Testcontainers start the image through engine.ts, and kcat uses what they have started.
+// The published Kafka modules of Testcontainers start the image on the machine's Docker, and kcat uses what they have started.
+import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import { projectDir } from "../runner/cache.ts";
 import { mustRun, run } from "../runner/process.ts";
-import { removeContainers, volumeWith } from "./containers.ts";
-import { Engine } from "./engine.ts";
+import { removeContainers } from "./containers.ts";
+import { machineShell, until, volumeWith } from "./machine/inside.ts";
+import { machineScript } from "./machine/machine.ts";
 import type { TestcontainersPrograms } from "./testcontainers-programs.ts";
 
 afterEach(removeContainers);
@@ -14,16 +16,17 @@ const programs: TestcontainersPrograms = JSON.parse(process.env.DEPLOY_TESTCONTA
 /** The modules for Node and Python take a tag for the version of Confluent's platform, and want 7 or 8 for KRaft. */
 const kraftImage = "blumfeld:8.0.0";
 
+const socket = `/proc/${execFileSync("bash", [machineScript, "pid"], { encoding: "utf8" }).trim()}/root/run/docker.sock`;
+
 /** Returns the address that the module gives its user. */
-async function start(engine: Engine, words: readonly string[]): Promise<string> {
+async function start(words: readonly string[]): Promise<string> {
   const [command = "", ...args] = words;
-  const env = { DOCKER_HOST: await engine.listen(), HOME: volumeWith(), TESTCONTAINERS_RYUK_DISABLED: "true" };
+  const env = { DOCKER_HOST: `unix://${socket}`, HOME: volumeWith(), TESTCONTAINERS_RYUK_DISABLED: "true" };
   const { output } = await run(command, args, {
     env: { ...env, TESTCONTAINERS_CHECKS_DISABLE: "true", TESTCONTAINERS_CONNECTION_MODE: "docker_host" },
   });
   const address = /^BOOTSTRAP (.*)$/m.exec(output)?.[1];
-  const logs = engine.containers.map((container) => container.log());
-  expect(address, [output, ...logs, ...engine.unknown].join("\n")).toBeDefined();
+  expect(address, output + (await machineShell("docker ps -aq | xargs -rn1 docker logs"))).toBeDefined();
   return String(address);
 }
 
@@ -47,16 +50,14 @@ test.each([
   ["node", "zookeeper", "blumfeld:0.6.0"],
   ["node", "kraft", kraftImage],
 ] as const)("the module for %s, in the mode %s, starts %s", async (language, mode, image) => {
-  using engine = new Engine();
-  const address = await start(engine, [...programs[language], mode, image]);
+  const address = await start([...programs[language], mode, image]);
   expect(await roundTrip(`-b ${address}`)).toContain("hello");
 });
 
 // This version mistakes its own line "Waiting for script..." for the end of the start, whatever the image is.
 test.each(["blumfeld:0.6.0", kraftImage])("version 12.2 of the module for Node starts %s", async (image) => {
-  using engine = new Engine();
-  const address = await start(engine, [...programs.node, "newest", image]);
-  await engine.containers[0]?.healthy();
+  const address = await start([...programs.node, "newest", image]);
+  await until(() => machineShell("docker exec $(docker ps -q) blumfeld-health"));
   expect(await roundTrip(`-b ${address}`)).toContain("hello");
 });
 
@@ -67,8 +68,7 @@ test("the module for Node adds a listener with TLS and a SCRAM user", async () =
   await mustRun("openssl", ["req", "-x509", "-newkey", "rsa:2048", "-nodes", ...names, ...files], { cwd });
   const store = ["-inkey", "key.pem", "-in", "ca.pem", "-passout", "pass:changeit", "-out", "node.p12"];
   await mustRun("openssl", ["pkcs12", "-export", ...store], { cwd });
-  using engine = new Engine();
-  const address = await start(engine, [...programs.node, "logins", kraftImage, join(cwd, "node.p12")]);
+  const address = await start([...programs.node, "logins", kraftImage, join(cwd, "node.p12")]);
   // The librdkafka of Debian's kcat sends a SCRAM nonce that Apache Kafka refuses too, so blum is the client.
   const listTopics = (password: string) => {
     const jaas = `org.apache.kafka.common.security.scram.ScramLoginModule required username="app" password="${password}";`;

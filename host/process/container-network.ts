@@ -1,0 +1,67 @@
+// Finds out whether this process runs behind the bridge of a container engine, which translates published ports.
+import { readFileSync } from "node:fs";
+import { BlockList, isIPv4 } from "node:net";
+import { networkInterfaces } from "node:os";
+
+/** The image sets this to `auto`. */
+const publishedPortsVariable = "BLUM_PUBLISHED_PORTS";
+
+/** How a client has come to a container. "elsewhere": through a published port, but perhaps from another machine. */
+export type ClientOrigin = "direct" | "host" | "elsewhere";
+
+export interface ContainerLink {
+  /** The container's address with the length of its subnet's prefix, such as 172.17.0.2/16. */
+  readonly cidr: string;
+  readonly gateway: string | null;
+}
+
+/** Docker Desktop and Podman's machine forward the laptop's connections from these networks. */
+const forwarders = subnets("192.168.65.0/24", "192.168.127.0/24");
+/** The default pools of Docker and Podman. Other networks, such as those of macvlan, may be routed. */
+const bridgePools = subnets("172.16.0.0/12", "10.88.0.0/15");
+
+function subnets(...cidrs: string[]): BlockList {
+  const list = new BlockList();
+  for (const [address = "", bits] of cidrs.map((cidr) => cidr.split("/"))) list.addSubnet(address, Number(bits));
+  return list;
+}
+
+/** `local`: the address at which the connection has arrived. */
+export function clientOriginOf(links: readonly ContainerLink[], local: string, remote: string): ClientOrigin {
+  const link = links.find(({ cidr }) => cidr.startsWith(`${local}/`));
+  if (link === undefined || !isIPv4(remote)) return "direct";
+  // Rootless Podman forwards from the container's own address.
+  if (remote === link.gateway || remote === local) return "host";
+  if (subnets(link.cidr).check(remote)) return "direct";
+  if (forwarders.check(remote)) return "host";
+  return bridgePools.check(local) || /^192\.168\..*\/20$/.test(link.cidr) ? "elsewhere" : "direct";
+}
+
+/** Empty outside of the image, on the host's own network, and in Kubernetes, whose pods reach each other directly. */
+export function containerLinks(environment = process.env): ContainerLink[] {
+  if (environment[publishedPortsVariable] !== "auto" || environment.KUBERNETES_SERVICE_HOST !== undefined) return [];
+  try {
+    const routes = readFileSync("/proc/net/route", "utf8");
+    return Object.entries(networkInterfaces()).flatMap(([name, addresses = []]) => {
+      const own = addresses.filter(({ family, internal }) => family === "IPv4" && !internal);
+      return isVirtual(name) ? own.map(({ cidr }) => ({ cidr: cidr!, gateway: gatewayIn(routes, name) })) : [];
+    });
+  } catch (error) {
+    // A sandbox such as gVisor lacks these files.
+    if ((error as NodeJS.ErrnoException).syscall === undefined) throw error;
+    return [];
+  }
+}
+
+/** One end of a pair of virtual interfaces names the other as its link. slirp4netns has a tap device instead. */
+function isVirtual(name: string): boolean {
+  const read = (file: string): string => readFileSync(`/sys/class/net/${name}/${file}`, "utf8");
+  return name === "tap0" || read("iflink") !== read("ifindex");
+}
+
+/** Linux writes the addresses of its routes in hexadecimal, with the last byte first. */
+export function gatewayIn(routes: string, name: string): string | null {
+  const rows = routes.split("\n").map((line) => line.split(/\s+/));
+  const gateway = rows.find(([device, destination]) => device === name && destination === "00000000")?.[2];
+  return gateway === undefined ? null : [...Buffer.from(gateway, "hex")].reverse().join(".");
+}
