@@ -185,13 +185,13 @@ test("a group that has begun is not told that it passes over any", async () => {
   expect([begun, fresh].map(({ lines }) => lines.join().includes("passes over"))).toEqual([false, true]);
 });
 
-test("the group's start moves past the markers of transactions", async () => {
+test("the markers of transactions leave no lag", async () => {
   const { admin, cluster, pass, start, stopAll } = await newQueue(1);
   const producer = cluster.producer({ transactionalId: "shop" });
   for (const value of ["a", "b"])
     await cluster.clock.until(producer.transaction((open) => open.send({ topic: "jobs", partition: 0, value })));
   start({ eachMessage() {} }, { isolationLevel: "read_uncommitted" });
   await pass(4000);
-  expect(await admin.describeShareGroupOffsets("workers", null)).toMatchObject([{ startOffset: 4 }]);
+  expect(await admin.describeShareGroupOffsets("workers", null)).toMatchObject([{ lag: 0 }]);
   await stopAll();
 });
