@@ -35,8 +35,8 @@ export class ShareSession {
     this.connection = connection;
   }
 
-  /** Kafka counts the deliveries even then. Programs of our own client rely on a `close` that loses no record. */
-  get cleanLeaving(): Leaving {
+  /** Kafka counts the deliveries. Loops over our own client rely on an exit that loses no record. */
+  get leaving(): Leaving {
     return this.connection.clientSoftwareName === "blumfeld" ? "uncounted" : "counted";
   }
 
@@ -91,7 +91,7 @@ export class ShareSessionCache {
     if (before !== undefined) this.end(before);
     if (this.sessions.size >= this.countMax()) return ErrorCode.SHARE_SESSION_LIMIT_REACHED;
     const session = new ShareSession(groupId, memberId, connection);
-    session.forgetClose = connection.whenClosed(() => this.end(session, session.worker ?? "counted"));
+    session.forgetClose = connection.whenClosed(() => this.end(session, session.worker ?? session.leaving));
     this.sessions.set(keyOf(groupId, memberId), session);
     return session;
   }
@@ -112,7 +112,7 @@ export class ShareSessionCache {
     return this.sessions.get(keyOf(groupId, memberId)) ?? null;
   }
 
-  end(session: ShareSession, leaving = session.cleanLeaving): void {
+  end(session: ShareSession, leaving = session.leaving): void {
     const key = keyOf(session.groupId, session.memberId);
     if (this.sessions.get(key) !== session) return;
     this.sessions.delete(key);

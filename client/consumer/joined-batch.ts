@@ -37,7 +37,8 @@ export class JoinedBatch extends MessageBatch {
   readonly #parts: readonly MessageBatch[];
 
   constructor(parts: readonly MessageBatch[]) {
-    const [first, last] = [parts[0]!, parts.at(-1)!];
+    const first = parts[0]!;
+    const last = parts.at(-1)!;
     super(first, first.view, first.records, first.firstOffset, last.progress);
     this.#parts = parts;
     // Only a program that reads the bytes, as with `columns`, needs them in one piece.

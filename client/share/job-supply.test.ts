@@ -177,7 +177,8 @@ test("a group that has begun is not told that it passes over any", async () => {
   const { admin, pass, send, start, stopAll } = await newQueue(1);
   await send(3);
   await admin.alterShareGroupOffsets("workers", [{ topic: "jobs", partition: 0, startOffset: 1 }]);
-  const [begun, fresh] = [lineLogger(), lineLogger()];
+  const begun = lineLogger();
+  const fresh = lineLogger();
   start({ eachMessage() {} }, { autoOffsetReset: undefined, logger: begun });
   start({ eachMessage() {} }, { autoOffsetReset: undefined, logger: fresh, groupId: "others" });
   await pass(3000);

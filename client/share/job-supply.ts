@@ -59,6 +59,10 @@ export class JobSupply {
     return this.#setup.limits;
   }
 
+  buffered(): readonly ShareMessage[] {
+    return this.#buffer.buffered();
+  }
+
   /** Whether this member still has the message and has not acknowledged it. */
   isHeld(message: ShareMessage): boolean {
     return this.#buffer.held.has(message);

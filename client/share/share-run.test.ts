@@ -18,6 +18,7 @@ function runOneAtATime(options: Partial<ShareRunOptions> = {}) {
         arrive = resolve;
       }),
     isHeld: ({ offset }: { offset: number }) => !acknowledged.has(offset),
+    buffered: () => [],
     suspicionOf: () => "none",
     giveBack(messages: readonly { offset: number }[] = []) {
       for (const { offset } of messages) acknowledged.set(offset, "given back");

@@ -45,12 +45,6 @@ export interface ShareRunOptions {
 export function checkShareRunOptions(options: ShareRunOptions): void {
   checkHandlers({ eachMessage: options.eachMessage ?? "undefined", onError: options.onError });
   const name = ["database", "transaction"].find((one) => Reflect.get(options, one) !== undefined);
-  const orderBy: unknown = Reflect.get(options, "orderBy") ?? "none";
-  if (orderBy !== "none")
-    throw clientError(
-      "CLIENT_INVALID_OPTION",
-      `orderBy=${orderBy} needs a Consumer, because a share group keeps no order`,
-    );
   if (name !== undefined)
     throw clientError("CLIENT_INVALID_OPTION", `the option ${name} of run needs a Consumer instead of a ShareConsumer`);
 }
@@ -61,10 +55,15 @@ export interface ShareRunHost extends RunHost {
   readonly client: ClientFacts;
 }
 
-export type Jobs = Pick<JobSupply, "clear" | "giveBack" | "isHeld" | "limits" | "next" | "pace" | "suspicionOf">;
+export type Jobs = Pick<
+  JobSupply,
+  "buffered" | "clear" | "giveBack" | "isHeld" | "limits" | "next" | "pace" | "suspicionOf"
+>;
 
 /** No job is acquired while those that wait for a retry keep this much in memory. Each keeps its whole response. */
 const waitingBytesMax = 256 * mebibyte;
+/** Kafka's default, for a user who may not read the group's settings. */
+const deliveryCountMaxDefault = 5;
 const crashText = "its worker has crashed or frozen while it ran alone";
 const releaseText = "was released or interrupted in its last delivery";
 
@@ -114,11 +113,19 @@ export class ShareRunner extends HandlerRun<ShareCall> {
     this.#failed = failed;
     this.#jobs = jobs;
     this.#host = host;
+    const orderBy: unknown = Reflect.get(options, "orderBy") ?? "none";
+    if (orderBy !== "none")
+      host.logger.warn({}, `orderBy=${orderBy} has no effect, because a share group keeps no order`);
   }
 
   protected override onStop(): void {
     this.#ending.abort();
     this.#jobs.giveBack();
+    // Apache Kafka would drop these with the end of the session.
+    for (const message of this.#jobs.buffered().filter((one) => this.#isLastDelivery(one) && !this.#inHand.has(one))) {
+      this.#inHand.add(message);
+      void this.#work(message);
+    }
   }
 
   protected override isDrained(): boolean {
@@ -147,7 +154,7 @@ export class ShareRunner extends HandlerRun<ShareCall> {
   /** Whether the broker drops the message if this delivery counts. */
   #isLastDelivery({ deliveryCount }: ShareMessage): boolean {
     const { deliveryCountMax, hasDeadLetters } = this.#jobs.limits;
-    return !hasDeadLetters && deliveryCountMax > 0 && deliveryCount >= deliveryCountMax;
+    return !hasDeadLetters && deliveryCount >= (deliveryCountMax || deliveryCountMaxDefault);
   }
 
   #warnOfLoss({ deliveryCount, offset, partition, topic }: ShareMessage): void {

@@ -1,5 +1,5 @@
 // Finds out whether this process runs behind the bridge of a container engine, which translates published ports.
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { BlockList, isIPv4 } from "node:net";
 import { networkInterfaces } from "node:os";
 
@@ -42,6 +42,8 @@ export function containerLinks(environment = process.env): ContainerLink[] {
   if (environment[publishedPortsVariable] !== "auto" || environment.KUBERNETES_SERVICE_HOST !== undefined) return [];
   try {
     const routes = readFileSync("/proc/net/route", "utf8");
+    // A container that sees the engine's own bridge is on the host's network.
+    if (existsSync("/sys/class/net/docker0")) return [];
     return Object.entries(networkInterfaces()).flatMap(([name, addresses = []]) => {
       const own = addresses.filter(({ family, internal }) => family === "IPv4" && !internal);
       return isVirtual(name) ? own.map(({ cidr }) => ({ cidr: cidr!, gateway: gatewayIn(routes, name) })) : [];
@@ -56,7 +58,7 @@ export function containerLinks(environment = process.env): ContainerLink[] {
 /** One end of a pair of virtual interfaces names the other as its link. slirp4netns has a tap device instead. */
 function isVirtual(name: string): boolean {
   const read = (file: string): string => readFileSync(`/sys/class/net/${name}/${file}`, "utf8");
-  return name === "tap0" || read("iflink") !== read("ifindex");
+  return name === "tap0" || (read("iflink") !== read("ifindex") && !read("uevent").includes("DEVTYPE=vlan"));
 }
 
 /** Linux writes the addresses of its routes in hexadecimal, with the last byte first. */

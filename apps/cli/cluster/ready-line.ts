@@ -6,9 +6,9 @@ import type { CliIo } from "@blumfeld/terminal/io";
 import type { RunningBroker } from "blumfeld";
 import { supervisedVariable } from "../base/supervised.ts";
 import type { ConsoleDoor } from "../console/console-door.ts";
-import { containerAddresses } from "../image/image-addresses.ts";
 import { howToConnect } from "../secure/how-to-connect.ts";
 import type { SecureFolder } from "../secure/secure-folder.ts";
+import { containerAddresses } from "./container-addresses.ts";
 
 interface Ready extends Pick<RunningBroker, "bootstrap" | "clusterId" | "dataDirectory" | "nodeId"> {
   readonly settings?: RunningBroker["settings"] | undefined;

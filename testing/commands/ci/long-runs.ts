@@ -187,7 +187,14 @@ export const longRuns: readonly LongRun[] = [
   {
     name: "image",
     folders: ["apps/cli/image", "deploy", "tools/executable"],
-    sources: [...inCompat("deploy", "testcontainers"), "apps/cli/image"],
+    sources: [
+      ...inCompat("deploy", "testcontainers"),
+      "apps/cli/image",
+      "apps/cli/cluster/container-addresses.ts",
+      "apps/cli/commands/container.ts",
+      "broker/listener/published-ports.ts",
+      "host/process/container-network.ts",
+    ],
     isForRelease: true,
     full: compat("deploy-image deploy-docker deploy-systemd deploy-compose deploy-testcontainers"),
     slice: compat("deploy-image"),

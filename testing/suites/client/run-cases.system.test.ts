@@ -13,6 +13,7 @@ import {
 } from "@blumfeld/client";
 import { afterAll, test as anyTest, beforeAll, describe, expect } from "vitest";
 import { lineLogger } from "../../support/line-logger.ts";
+import { letTimePass } from "../../support/real-time.ts";
 import { isKafka, isOlderKafka, type Subject, startMsMax, startSubject } from "./subject.ts";
 
 const test = anyTest.skipIf(isOlderKafka);
@@ -91,7 +92,7 @@ describe.each([
     const { rest, run } = await queueOf("a", "b", "c");
     const handler: Handler = async (value, _context, stop) => {
       if (value === "b") stop();
-      await sleep(300);
+      await letTimePass(300, "the handlers are still running when the stop arrives");
     };
     expect(await run(handler, { concurrency: 2 })).toEqual(["a", "b"]);
     expect(await rest()).toEqual(["c"]);

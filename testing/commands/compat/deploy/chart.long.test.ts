@@ -17,7 +17,8 @@ const alertsFile = join(deployDir, "prometheus/alerts.yaml");
 
 /** Defines a resource of the Prometheus Operator, without its schema. */
 function operatorResource(kind: string): string {
-  const [group, plural] = ["monitoring.coreos.com", `${kind.toLowerCase()}s`];
+  const group = "monitoring.coreos.com";
+  const plural = `${kind.toLowerCase()}s`;
   const schema = { openAPIV3Schema: { type: "object", "x-kubernetes-preserve-unknown-fields": true } };
   const versions = [{ name: "v1", served: true, storage: true, schema }];
   return JSON.stringify({

@@ -41,8 +41,9 @@ async function managedNamespace(namespace: string) {
 }
 
 test("blumfeld.yaml has a stable quorum, and serves other namespaces; a pod that is not restricted is refused", async () => {
-  const space = await namespaceOfTest("kafka");
   await machineShell(commands.plainManifest);
+  // The level applies from here on. The upgrade of the next test has it from the start.
+  const space = await namespaceOfTest("kafka");
   await space.rolledOut();
   const client = await clientPod(await namespaceOfTest("shop"), { bootstrap: "blumfeld.kafka.svc:9092" });
   expect(await client("echo hello | blum produce a; blum consume a --group g --from beginning --count 1")).toContain(
@@ -133,7 +134,8 @@ test("an upgrade from a chart without the managed values keeps pods and password
     return sets.map(({ spec }) => spec);
   };
   const kept = () => ["auth", "ca"].map((part) => space.secret(`${name}-${part}`));
-  const [specsBefore, keptBefore] = [specs(), kept()];
+  const specsBefore = specs();
+  const keptBefore = kept();
 
   // The first has no defaults for the new values.
   await space.helm(chart, {}, "--reuse-values");

@@ -29,7 +29,7 @@ export class Namespace {
 
   /** The namespace enforces the Pod Security level `restricted`. */
   static async create(name: string): Promise<Namespace> {
-    await machineShell(`kubectl create namespace ${name}
+    await machineShell(`kubectl get namespace ${name} || kubectl create namespace ${name}
       kubectl label namespace ${name} pod-security.kubernetes.io/enforce=restricted`);
     return new Namespace(name);
   }

@@ -16,7 +16,8 @@ const programs: TestcontainersPrograms = JSON.parse(process.env.DEPLOY_TESTCONTA
 /** The modules for Node and Python take a tag for the version of Confluent's platform, and want 7 or 8 for KRaft. */
 const kraftImage = "blumfeld:8.0.0";
 
-const socket = `/proc/${execFileSync("bash", [machineScript, "pid"], { encoding: "utf8" }).trim()}/root/run/docker.sock`;
+const machinePid = execFileSync("bash", [machineScript, "pid"], { encoding: "utf8" }).trim();
+const socket = join("/proc", machinePid, "root", "run/docker.sock");
 
 /** Returns the address that the module gives its user. */
 async function start(words: readonly string[]): Promise<string> {

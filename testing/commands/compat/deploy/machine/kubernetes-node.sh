@@ -45,7 +45,7 @@ write_settings() {
   token=$(openssl rand -hex 16)
   echo "$token,admin,admin,system:masters" > tokens.csv
   openssl genrsa -out accounts.key 2048
-  cat > /root/.kube/config << END
+  cat > $HOME/.kube/config << END
 apiVersion: v1
 kind: Config
 current-context: tests
@@ -89,7 +89,7 @@ END
 .:53 {
   bind 192.0.2.53
   kubernetes cluster.local {
-    kubeconfig /root/.kube/config tests
+    kubeconfig $HOME/.kube/config tests
     ttl 30
   }
   forward . 192.0.2.1
@@ -130,7 +130,7 @@ print_policy() {
 
 remove_cluster
 [ "$1" = up ] || exit 0
-mkdir -p $folder/cni /root/.kube
+mkdir -p $folder/cni $HOME/.kube
 cd $folder
 shield_kernel
 iptables -P FORWARD ACCEPT
@@ -148,7 +148,7 @@ printf 'FROM debian:bookworm-slim\nENTRYPOINT ["bash", "-c", "trap exit TERM; sl
   docker build -q -t localhost/pause:1 - > /dev/null
 docker save localhost/pause:1 blumfeld | $ctr images import - > /dev/null
 timeout 300 sh -c 'until kubectl get --raw /readyz > /dev/null 2>&1; do sleep 1; done'
-config=--kubeconfig=/root/.kube/config
+config=--kubeconfig=$HOME/.kube/config
 start kube-controller-manager $config --leader-elect=false --secure-port=0 --root-ca-file=apiserver.crt \
   --service-account-private-key-file=accounts.key
 start kube-scheduler $config --leader-elect=false --secure-port=0

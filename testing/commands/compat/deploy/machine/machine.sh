@@ -105,8 +105,8 @@ import_bases() {
   cat > "$MACHINE/Dockerfile" << END
 FROM debian:bookworm-slim
 COPY node /usr/local
-COPY npm-cache /root/.npm
-ENV npm_config_offline=true npm_config_update_notifier=false npm_config_registry=$(npm config get registry)
+COPY npm-cache /npm-cache
+ENV npm_config_cache=/npm-cache npm_config_offline=true npm_config_update_notifier=false npm_config_registry=$(npm config get registry)
 END
   tar -c -C "$MACHINE" Dockerfile node npm-cache | inside docker build -q -t node:24-bookworm-slim -
   touch "$root/bases/built"
@@ -128,15 +128,15 @@ boot() {
   rm -rf "$MACHINE/work"
   setsid -f unshare -m -n -p -u -i -f sh -c 'echo $$ > "$1/cgroup.procs" && exec unshare -C "$0" as-first-process' \
     "$self" "$group" < /dev/null > "$MACHINE/boot.log" 2>&1
+  # A caller that is killed cannot halt the machine itself. The pause lets the machine get its first process.
+  if [ $# -gt 0 ]; then
+    setsid -f sh -c 'while [ -d "$2" ]; do [ -e "/proc/$1" ] || { sleep 3; exec bash "$0" halt; }; sleep 1; done' \
+      "$self" "$1" "$group" < /dev/null &> /dev/null
+  fi
   for _ in $(seq 120); do
     if first_process > /dev/null && inside test -S /run/dbus/system_bus_socket; then break; fi
     sleep 1
   done
-  # A caller that is killed cannot halt the machine itself.
-  if [ $# -gt 0 ]; then
-    setsid -f sh -c 'while [ -e "/proc/$2" ]; do [ -e "/proc/$1" ] || exec bash "$0" halt; sleep 1; done' \
-      "$self" "$1" "$(first_process)" < /dev/null &> /dev/null
-  fi
   # The namespace `laptop` is another computer, which reaches the machine's address but not those of its containers.
   inside sh -ec 'ip netns add laptop
     ip link add lan type veth peer name lan netns laptop

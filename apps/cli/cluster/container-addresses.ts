@@ -23,6 +23,7 @@ export function containerAddresses(
   const { listenerName, port } = dialled;
   const advice =
     `Clients of a published port are sent to localhost:${port}. For another port, or for clients on other machines, ` +
-    `use -p PORT:PORT -e KAFKA_ADVERTISED_LISTENERS=${listenerName}://HOST:PORT, with the HOST auto for this machine.\n`;
+    `use -p PORT:PORT -e KAFKA_ADVERTISED_LISTENERS=${listenerName}://HOST:PORT, with the HOST auto for this machine. ` +
+    `Other containers connect to this container directly.\n`;
   return { addresses, advice };
 }
