@@ -4,7 +4,7 @@ import type { Logger } from "@blumfeld/core/base";
 
 type Origin = "direct" | "host" | "elsewhere";
 
-/** A listener whose clients have come through a published port, and were sent to `localhost`. */
+/** A listener whose clients have come through a published port, and were sent to their own loopback address. */
 export interface PublishedPort {
   readonly listener: string;
   readonly port: number;
@@ -33,10 +33,11 @@ export class PublishedPorts {
     if (origin === "elsewhere" && earlier === null)
       this.#logger.warn(
         { listener, client: remoteAddress },
-        `a client that may be on another machine was sent to localhost:${port}; for such clients, set KAFKA_ADVERTISED_LISTENERS=${listener}://HOST:PORT to the address that they connect to`,
+        `a client that may be on another machine was sent to 127.0.0.1:${port}; for such clients, set KAFKA_ADVERTISED_LISTENERS=${listener}://HOST:PORT to the address that they connect to`,
       );
     this.#used.set(listener, { listener, port, remoteClient: origin === "elsewhere" ? remoteAddress : earlier });
-    return "localhost";
+    // With `localhost`, librdkafka would also try ::1, where a port is often not published.
+    return "127.0.0.1";
   }
 
   list(): PublishedPort[] {

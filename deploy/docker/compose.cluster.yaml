@@ -42,7 +42,7 @@ services:
     environment:
       <<: *node-settings
       KAFKA_NODE_ID: 1
-      KAFKA_ADVERTISED_LISTENERS: INSIDE://kafka-1:19092,HOST://localhost:9092
+      KAFKA_ADVERTISED_LISTENERS: INSIDE://kafka-1:19092,HOST://127.0.0.1:9092
     ports: ["127.0.0.1:9092:9092"]
     volumes: [kafka-1:/var/lib/blumfeld]
   kafka-2:
@@ -50,7 +50,7 @@ services:
     environment:
       <<: *node-settings
       KAFKA_NODE_ID: 2
-      KAFKA_ADVERTISED_LISTENERS: INSIDE://kafka-2:19092,HOST://localhost:9093
+      KAFKA_ADVERTISED_LISTENERS: INSIDE://kafka-2:19092,HOST://127.0.0.1:9093
     ports: ["127.0.0.1:9093:9092"]
     volumes: [kafka-2:/var/lib/blumfeld]
   kafka-3:
@@ -58,7 +58,7 @@ services:
     environment:
       <<: *node-settings
       KAFKA_NODE_ID: 3
-      KAFKA_ADVERTISED_LISTENERS: INSIDE://kafka-3:19092,HOST://localhost:9094
+      KAFKA_ADVERTISED_LISTENERS: INSIDE://kafka-3:19092,HOST://127.0.0.1:9094
     ports: ["127.0.0.1:9094:9092"]
     volumes: [kafka-3:/var/lib/blumfeld]
 

@@ -22,7 +22,7 @@ export function containerAddresses(
   if (dialled === undefined || links.length === 0) return { addresses, advice: "" };
   const { listenerName, port } = dialled;
   const advice =
-    `Clients of a published port are sent to localhost:${port}. For another port, or for clients on other machines, ` +
+    `Clients of a published port are sent to 127.0.0.1:${port}. For another port, or for clients on other machines, ` +
     `use -p PORT:PORT -e KAFKA_ADVERTISED_LISTENERS=${listenerName}://HOST:PORT, with the HOST auto for this machine. ` +
     `Other containers connect to this container directly.\n`;
   return { addresses, advice };

@@ -25,22 +25,28 @@ export async function checkListeners(admin: Admin, cluster: ClusterDescription, 
           `start it or look at its log; if it is gone for good: blum cluster remove ${nodeId} --bootstrap ${bootstrap}`,
         );
       const place = `broker ${nodeId} advertises ${host}:${port}`;
-      const bootstrapHost = bootstrap.split(",")[0]!.replace(/:\d+$/, "");
+      const [, bootstrapHost = "", bootstrapPort] = /^(.*?)(?::(\d+))?$/.exec(bootstrap.split(",")[0]!)!;
+      // The broker behind a published port cannot know the address at which this command has reached it.
+      const inContainer = (name: string): string =>
+        cluster.nodes.length > 1 || bootstrapPort === undefined
+          ? ""
+          : `; for a container, use -p ${bootstrapPort}:${bootstrapPort} -e KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://${name}:${bootstrapPort}`;
       if (isLoopback(host) && !isLoopback(bootstrapHost))
         return problem(
           check,
           `${place}: clients on other machines would connect to themselves`,
-          "set advertised.listeners to an address that clients can reach",
+          `set advertised.listeners to an address that clients can reach${inContainer(bootstrapHost)}`,
         );
       try {
         const asked = { clientSoftwareName: "blumfeld", clientSoftwareVersion: version };
         await admin.request({ nodeId }, ApiKey.ApiVersions, asked, { timeoutMs: answerMsMax });
         return null;
       } catch (error) {
+        const published = isLoopback(host) && String(port) !== bootstrapPort ? inContainer("auto") : "";
         return problem(
           check,
           `${place}, but does not respond there: ${(error as Error).message}`,
-          "check whether the broker runs, its advertised.listeners, and the network: names, firewalls, TLS",
+          `check whether the broker runs, its advertised.listeners, and the network: names, firewalls, TLS${published}`,
         );
       }
     }),

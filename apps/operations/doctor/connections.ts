@@ -24,7 +24,7 @@ export function checkPeers(states: readonly State[]): Finding[] {
 export function checkPublishedPorts(states: readonly State[]): Finding[] {
   return states.flatMap(({ brokerId, publishedPorts }) =>
     publishedPorts.map(({ listener, port, remoteClient }) => {
-      const sent = `broker ${brokerId} sends the clients of its published port to localhost:${port}`;
+      const sent = `broker ${brokerId} sends the clients of its published port to 127.0.0.1:${port}`;
       const setting = (host: string): string =>
         `use -p PORT:PORT -e KAFKA_ADVERTISED_LISTENERS=${listener}://${host}:PORT`;
       if (remoteClient === null) return ok("published port", `${sent}; for another port, ${setting("auto")}`);

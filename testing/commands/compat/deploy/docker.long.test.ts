@@ -2,7 +2,7 @@
 import { afterEach, expect, test } from "vitest";
 import { letTimePass } from "../../../support/real-time.ts";
 import { Container, removeContainers } from "./containers.ts";
-import { machineShell, onMachine, until, volumeWith } from "./machine/inside.ts";
+import { machineShell, note, onMachine, until, volumeWith } from "./machine/inside.ts";
 import { commands } from "./pages.ts";
 import { composeServices } from "./rendered.ts";
 
@@ -44,7 +44,7 @@ const blumOf = async (id: string): Promise<string> => {
 test.each(["shortestRun", "firstRun"] as const)("%s serves the laptop and the other containers", async (name) => {
   const id = await runAsWritten(commands[name]);
   await forward(9092);
-  expect(await roundTrip(`${laptop} kcat`, "localhost:9092")).toContain("hello");
+  expect(await roundTrip(`${laptop} kcat`, "127.0.0.1:9092")).toContain("hello");
   const address = (await machineShell(`docker inspect -f '{{.NetworkSettings.IPAddress}}' ${id}`)).trim();
   expect(await roundTrip("docker run --rm -i blumfeld kcat", `${address}:9092`)).toContain("hello");
   expect(await machineShell(`docker logs ${id}`)).toContain(`ready on localhost:9092 and ${address}:9092 in`);
@@ -61,7 +61,7 @@ test("another published port and another machine get the advice, which works", a
   expect(await machineShell(`docker logs ${id}`)).toContain("a client that may be on another machine");
   await removeContainers();
   await runAsWritten(commands.otherPort);
-  expect(await roundTrip(`${laptop} kcat`, "localhost:19092")).toContain("hello");
+  expect(await roundTrip(`${laptop} kcat`, "127.0.0.1:19092")).toContain("hello");
 });
 
 test("the tags for Testcontainers are built", async () => {
@@ -87,7 +87,7 @@ test("compose.yaml: the health check waits for all services", async () => {
   for (const { target } of composeServices("compose.yaml").blumfeld!.ports.slice(1))
     expect(await machineShell(`curl -sS --fail localhost:${target}/health`)).not.toBe("");
   await forward(9092);
-  expect(await roundTrip(`${laptop} kcat`, "localhost:9092")).toContain("hello");
+  expect(await roundTrip(`${laptop} kcat`, "127.0.0.1:9092")).toContain("hello");
   expect(await machineShell(`${compose} stop; docker wait $(docker ps -aq)`)).toBe("0\n");
 });
 
@@ -103,12 +103,12 @@ test("compose.cluster.yaml: blum works in its containers, and a missing node is 
   expect(await machineShell(commands.cluster)).toContain("3 brokers respond");
   await machineShell(`${compose} exec -T console blum consume orders --exit`);
   for (const port of [9092, 9093, 9094]) await forward(port);
-  expect(await roundTrip(`${laptop} kcat`, "localhost:9092")).toContain("hello");
+  expect(await roundTrip(`${laptop} kcat`, "127.0.0.1:9092")).toContain("hello");
 
   const before = Number(await machineShell(healthCheckMicros));
   await letTimePass(60_000, "the cost of the health checks is reported");
   const share = (Number(await machineShell(healthCheckMicros)) - before) / 60e6;
-  console.log(`the health checks take ${(100 * share).toFixed(1)} % of a core`);
+  note(`the health checks take ${(100 * share).toFixed(1)} % of a core`);
 
   // Docker forgets the name of a container that has ended. Followers and candidates then call the node in vain.
   const { leaderId } = JSON.parse(await machineShell(`${compose} exec -T kafka-1 blum cluster quorum --json`));

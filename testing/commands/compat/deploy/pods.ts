@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished } from "vitest";
 import { projectDir } from "../runner/cache.ts";
-import { machineShell, mustOnMachine, onMachineNow, until, volumeWith } from "./machine/inside.ts";
+import { machineShell, mustOnMachine, note, onMachineNow, until, volumeWith } from "./machine/inside.ts";
 import type { Manifest } from "./rendered.ts";
 
 /** The chart's path on the machine. */
@@ -144,5 +144,5 @@ export async function expectNoLoss(client: Shell, work: () => Promise<unknown>):
   const sent = (await client("cat /tmp/sent")).trim().split("\n");
   const read = (await client("blum consume orders --from beginning --exit")).match(/^r\d+$/gm);
   expect(read?.toSorted()).toEqual(sent.toSorted());
-  console.log(`${sent.length} of ${sent.length} records were read once`);
+  note(`${sent.length} of ${sent.length} records were read once`);
 }

@@ -84,7 +84,7 @@ test("--cores writes only to the unit's folder if log.dirs is a folder in it", a
   await write();
   const override = join(volumeWith({ file: blockOf("systemd.md", "--cores", "ini").replaceAll(/^ +/gm, "") }), "file");
   await machineShell(`systemctl stop 'blumfeld*'; cd /var/lib/blumfeld/
-    install -d -o blumfeld -g blumfeld data; find . -mindepth 1 -maxdepth 1 ! -name data -exec mv -t data {} +
+    mkdir data; chown --reference=. data; find . -mindepth 1 -maxdepth 1 ! -name data -exec mv -t data {} +
     sed -i 's|^log.dirs=.*|&/data\\nblumfeld.cores.port.step=10|' ${settingsFile}
     install -D ${override} /etc/systemd/system/blumfeld.service.d/override.conf
     systemctl daemon-reload; systemctl start blumfeld`);

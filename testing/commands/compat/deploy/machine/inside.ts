@@ -39,3 +39,6 @@ export function volumeWith(files: Readonly<Record<string, string | Buffer>> = {}
 /** Waits until `check` does not throw. The limit only ends a test that hangs. */
 export const until = <T>(check: () => T | Promise<T>): Promise<T> =>
   vi.waitFor(check, { timeout: Number(process.env.DEPLOY_WAIT_MS ?? 300_000), interval: 500 });
+
+/** Prints a figure also for a test that passes, whose console Vitest does not show. */
+export const note = (text: string): void => void process.stdout.write(`${text}\n`);
