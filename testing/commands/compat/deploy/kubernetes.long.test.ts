@@ -57,10 +57,14 @@ test("blumfeld.yaml has a stable quorum, and serves other namespaces; a pod that
 test("a cluster of the last release's blumfeld.yaml upgrades to today's with its volumes", async () => {
   const space = await namespaceOfTest("plain");
   const file = "deploy/kubernetes/blumfeld.yaml";
-  await space.apply(readFileSync(join(await deployOf(lastRelease.commit), file), "utf8"));
-  // That cluster's quorum comes and goes.
-  await until(() => space.shell("blumfeld-0", "blum topic list | grep orders || blum topic create orders"));
-  await until(() => space.shell("blumfeld-0", "seq 100 | blum produce orders"));
+  const earlier = readFileSync(join(await deployOf(lastRelease.commit), file), "utf8");
+  // That file's quorum comes and goes, so the records are written while its controllers have the right addresses.
+  await space.apply(earlier.replace(/advertised\.listeners=[^"]*/, "$&,CONTROLLER://$POD_NAME.blumfeld-nodes:9093"));
+  await space.rolledOut();
+  await space.shell("blumfeld-0", "seq 100 | blum produce orders");
+  await space.apply(earlier);
+  await space.kubectl("delete", "pods", "--selector=app=blumfeld", "--grace-period=5");
+  await until(() => space.shell("blumfeld-0", "pgrep -f 'blum start'"));
   const volumes = () => space.list("persistentvolumeclaims").map(({ spec }) => spec.volumeName);
   const before = volumes();
   await space.kubectl("apply", "--filename", file);

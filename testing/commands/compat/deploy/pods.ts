@@ -84,7 +84,7 @@ export class Namespace {
   }
 
   async remove(): Promise<void> {
-    await this.kubectl("delete", "statefulsets,deployments,jobs", "--all", "--cascade=orphan");
+    await this.kubectl("delete", "statefulsets,deployments,replicasets,jobs", "--all", "--cascade=orphan");
     await this.kubectl("delete", "pods", "--all", "--grace-period=1");
   }
 }
