@@ -4,12 +4,12 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { version } from "@blumfeld/core/base";
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
-import { parse, parseAllDocuments } from "yaml";
+import { parse } from "yaml";
 import { Container, removeContainers } from "./containers.ts";
 import { machineShell, until, volumeWith } from "./machine/inside.ts";
 import { commands } from "./pages.ts";
 import { chart, expectNoLoss, Namespace, namespaceOfTest, setKubernetes, tagImage } from "./pods.ts";
-import { allServices, deployDir, type Manifest, renderChart, serviceNames } from "./rendered.ts";
+import { allServices, deployDir, type Manifest, serviceNames } from "./rendered.ts";
 
 const name = "shop-blumfeld";
 const firstNode = `${name}-broker-0`;
@@ -29,7 +29,11 @@ function operatorResource(kind: string): string {
   });
 }
 
-beforeAll(() => setKubernetes("up"));
+beforeAll(async () => {
+  await setKubernetes("up");
+  const files = volumeWith({ "a.json": operatorResource("PodMonitor"), "b.json": operatorResource("PrometheusRule") });
+  await machineShell(`kubectl create --filename ${files}; kubectl wait --for=condition=Established crd --all`);
+});
 afterAll(() => setKubernetes("down"));
 
 describe("with TLS and logins", () => {
@@ -40,6 +44,7 @@ describe("with TLS and logins", () => {
     nodes: { count: 4 },
     services: { ...allServices, registry: { enabled: true, replicas: 2 }, connect: { enabled: true, replicas: 2 } },
     racks: { enabled: true },
+    monitoring: { enabled: true },
     external: { enabled: true, type: "NodePort", hosts: ["kafka.test"] },
     apply: {
       topics: { orders: { partitions: 8, configs: { "retention.ms": 604_800_000 } } },
@@ -121,17 +126,7 @@ describe("with TLS and logins", () => {
       CREATE TABLE b (n INT) WITH ('connector'='blackhole'); INSERT INTO b SELECT n FROM a`;
     await inside(`BLUM_GATEWAY=${urlOf("sql")} blum sql --detach "${job}"`);
 
-    // The cluster lacks the Prometheus Operator's resources.
-    const text = renderChart(
-      { ...values, monitoring: { enabled: true } },
-      "--set-file",
-      `monitoring.rules=${alertsFile}`,
-    );
-    const manifests: Manifest[] = parseAllDocuments(text.replaceAll(".data.svc", ".whole.svc")).map((document) =>
-      document.toJS(),
-    );
-    const specOf = (kind: string): Manifest => manifests.find((manifest) => manifest?.kind === kind).spec;
-    const endpoints = specOf("PodMonitor").podMetricsEndpoints.slice(1);
+    const endpoints = space.find("podmonitor", name).spec.podMetricsEndpoints.slice(1);
     expect(endpoints.map(({ tlsConfig }: Manifest) => tlsConfig.serverName)).toEqual(
       serviceNames.toSorted().map((service) => new URL(urlOf(service)).hostname.replace("-balancer", "")),
     );
@@ -219,8 +214,7 @@ test("the manual's commands install the chart, enlarge its disks, and give Conne
   });
   expect(space.find("pod", firstNode).metadata.uid).toBe(uid);
 
-  for (const kind of ["PodMonitor", "PrometheusRule"]) await space.apply(operatorResource(kind));
-  await until(() => machineShell(commands.monitoring));
+  await machineShell(commands.monitoring);
   expect(space.find("prometheusrule", name).spec).toEqual(parse(readFileSync(alertsFile, "utf8")));
 
   await machineShell(commands.secretsKey);
