@@ -372,7 +372,7 @@ test("a bucket that loses objects, and is handed over to another cluster", async
 test("faults of processes", async () => {
   const { mqtt, rest } = containers as Record<"mqtt" | "rest", Container>;
   await fires("EventLoopBlocked", 'blumfeld_service="rest"', () =>
-    rest.shell("pkill -STOP -x blum; sleep 2; pkill -CONT -x blum"),
+    rest.shell("pkill -STOP -P 1; sleep 2; pkill -CONT -P 1"),
   );
   await fires("EventLoopBusy", 'instance="kafka-1:9400"', () =>
     shell("curl -sSf --parallel --parallel-max 8 'kafka-1:9400/metrics?[1-500]' > /dev/null"),

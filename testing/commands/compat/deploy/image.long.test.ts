@@ -34,7 +34,7 @@ const roundTrip = (options: string): string =>
 test("without variables: no root, a health check, a clean stop, and data in the volume", async () => {
   const volumes = { "/var/lib/blumfeld": volumeWith() };
   const node = await new Container({ name: "broker", volumes, isReadOnly: true }).healthy();
-  expect(await node.shell("ps -o uid= -C blum")).toMatch(/^ *10001\n/);
+  expect(await node.shell("ps -o uid= --ppid 1")).toMatch(/^ *10001\n/);
   await until(() => expect(node.inspect("{{.State.Health.Status}}")).toBe("healthy"));
   expect(await node.shell(roundTrip("-b broker:9092"))).toContain("hello");
   expect(await node.stop()).toBe(0);
