@@ -112,11 +112,14 @@ describe("order and concurrency", () => {
   test("batches are handled one at a time, and committed as a whole", async () => {
     for (let count = 0; count < 10; count++) fixture.fill(0, 3);
     const handler = fixture.handler("0:3");
-    await start({
-      concurrency: 2,
-      eachBatch: ({ firstOffset, partition }, context) =>
-        handler.eachMessage({ offset: firstOffset, partition }, context),
-    });
+    await start(
+      {
+        concurrency: 2,
+        eachBatch: ({ firstOffset, partition }, context) =>
+          handler.eachMessage({ offset: firstOffset, partition }, context),
+      },
+      { pollRecordsMax: 3 },
+    );
     await fixture.until(consumer.commit());
     expect([handler.offsets(), fixture.committed()]).toEqual([[0, 3], 3]);
     expect(await consumer.position(orders0)).toBeLessThan(30);

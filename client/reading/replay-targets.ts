@@ -62,7 +62,7 @@ export class ReplayTargets {
   async #obstacleOf(group: string, topic: string): Promise<string | null> {
     const { error } = (await this.#admin.describeTopics([topic]))[0]!;
     if (error?.code === "UNKNOWN_TOPIC_OR_PARTITION")
-      return `the topic ${topic} is missing (a share group never has one)`;
+      return `the topic ${topic} is missing; a share group never has one`;
     if (error?.code === "TOPIC_AUTHORIZATION_FAILED") return `you lack the permission Write on ${topic}`;
     if (error !== null) throw error;
     return (await this.#isReading(group, topic)) === false ? `none of its members reads ${topic}` : null;

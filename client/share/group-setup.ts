@@ -45,7 +45,15 @@ export class GroupSetup {
 
   /** Rejects if an option cannot be stored. */
   async prepare(topics: readonly string[], isRun: boolean, signal: AbortSignal): Promise<void> {
-    await using admin = new Admin(this.#client);
+    const admin = new Admin(this.#client);
+    try {
+      await this.#prepareWith(admin, topics, isRun, signal);
+    } finally {
+      await admin.close();
+    }
+  }
+
+  async #prepareWith(admin: Admin, topics: readonly string[], isRun: boolean, signal: AbortSignal): Promise<void> {
     if (!this.#hasSettings(isRun)) {
       await this.#storeSettings(admin, isRun, signal);
       this.#preparedFor = isRun ? "run" : "loop";
