@@ -258,7 +258,7 @@ test("a handler that logs a letter's offset beside its work gets it, with a warn
 test("a letter of which the handler reads only the offset waits for the next replay", slow, async () => {
   const deadLetter = await replayed("passes", "a");
   await handle(member("passes", "passes"), 1, { retry: { deadLetter }, eachMessage: ({ offset }) => offset });
-  expect(await waiting(deadLetter)).toEqual([expect.stringContaining("may skip a letter")]);
+  expect(await waiting(deadLetter)).toEqual([expect.stringContaining("may have skipped it, so another replay")]);
 });
 
 test("a worker that keeps its own positions returns a letter without calling its handler", slow, async () => {
