@@ -65,7 +65,7 @@ function listenerBound(settings: BrokerSettings, listener: string, name: string)
 const dialledHost = "auto";
 const everywhere = ["", "0.0.0.0", "::"];
 
-/** This node's entry of `controller.quorum.voters`, unless it could lead no other machine here. */
+/** This node's entry of `controller.quorum.voters`, unless its host is a loopback or wildcard address. */
 function ownVoter({ shape }: BrokerSettings): { readonly host: string; readonly port: number } | undefined {
   const isLocal = (host: string): boolean => everywhere.includes(host) || /^(localhost|127\..*|::1)$/.test(host);
   return shape.quorumVoters.find(({ host, nodeId }) => nodeId === shape.nodeId && !isLocal(host));

@@ -13,7 +13,7 @@ export interface Worker {
   readonly setsAside: boolean;
 }
 
-/** Whether the deliveries of an ended session's records count. A worker stands for its crash. */
+/** Whether a share session's end counts as a delivery of its records. A `Worker` means that this worker has crashed. */
 export type Leaving = "uncounted" | "counted" | Worker;
 
 export class ShareSession {
@@ -35,7 +35,7 @@ export class ShareSession {
     this.connection = connection;
   }
 
-  /** Kafka counts the deliveries. Loops over our own client rely on an exit that loses no record. */
+  /** Kafka counts a session's end as a delivery. Programs with our own client rely on an exit that loses no record. */
   get leaving(): Leaving {
     return this.connection.clientSoftwareName === "blumfeld" ? "uncounted" : "counted";
   }

@@ -62,7 +62,7 @@ export type Jobs = Pick<
 
 /** No job is acquired while those that wait for a retry keep this much in memory. Each keeps its whole response. */
 const waitingBytesMax = 256 * mebibyte;
-/** Kafka's default, for a user who may not read the group's settings. */
+/** Kafka's default of share.delivery.count.limit, for a user who may not read the group's settings. */
 const deliveryCountMaxDefault = 5;
 const crashText = "its worker has crashed or frozen while it ran alone";
 const releaseText = "was released or interrupted in its last delivery";
@@ -121,7 +121,7 @@ export class ShareRunner extends HandlerRun<ShareCall> {
   protected override onStop(): void {
     this.#ending.abort();
     this.#jobs.giveBack();
-    // Apache Kafka would drop these with the end of the session.
+    // Apache Kafka would archive a buffered job in its last delivery when the share session ends.
     for (const message of this.#jobs.buffered().filter((one) => this.#isLastDelivery(one) && !this.#inHand.has(one))) {
       this.#inHand.add(message);
       void this.#work(message);
