@@ -459,7 +459,7 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
   async run(given: RunOptions | TransactionalRunOptions | DatabaseRunOptions<unknown>): Promise<void> {
     this.#checkOpen();
     this.#reading.checkFree("run");
-    checkRunOptions(given);
+    checkRunOptions(given, this.#cluster.context.programLogger);
     this.#set.commitMetadata = commitMetadataOf(given);
     const joined = withJoining(given, this.#set, this.#cluster.context.clock);
     const options = withRedelivery(joined, this.#group, this.#cluster, this.#set);

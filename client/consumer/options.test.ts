@@ -1,5 +1,6 @@
 // Tests which options a consumer refuses, and that it sends the others to the brokers.
 import { ApiKey, type JoinGroupRequest } from "@blumfeld/core/protocol";
+import { lineLogger } from "@blumfeld/testing/support/line-logger.ts";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { ConsumerFixture, type Options, orders0 } from "../test-support/consumer-fixture.ts";
 import { stickyAssignor } from "./group/assignors.ts";
@@ -107,5 +108,11 @@ test.each([
   [{ eachBatch: () => {}, retry: {} }, "needs eachMessage"],
   [{ eachMessage: () => {}, onError: "skip" }, "is not a function"],
 ])("the options %o of run are refused", (options, message) => {
-  expect(() => checkRunOptions(options as never)).toThrow(message);
+  expect(() => checkRunOptions(options as never, lineLogger())).toThrow(message);
+});
+
+test("a misspelt option of run is named in a warning", () => {
+  const logger = lineLogger();
+  checkRunOptions({ eachMessage: () => {}, concurency: 4, signal: undefined } as never, logger);
+  expect(logger.lines).toEqual([expect.stringMatching(/concurency is not an option of run.*mean concurrency/)]);
 });

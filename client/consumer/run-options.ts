@@ -1,8 +1,9 @@
 // The options of `consumer.run`.
+import type { Logger } from "@blumfeld/core/base";
 import { clientError } from "../base/errors.ts";
 import type { TopicInput } from "../base/records.ts";
 import type { Database } from "../database/database.ts";
-import { checkHandlers, type FailureDecision, type RunContext } from "../handlers/handler-run.ts";
+import { checkHandlers, type FailureDecision, type RunContext, warnOfUnknownOptions } from "../handlers/handler-run.ts";
 import type { Producer } from "../producer/producer.ts";
 import type { Transaction } from "../producer/transaction.ts";
 import type { RetryOptions } from "../retry/options.ts";
@@ -108,7 +109,23 @@ export type DatabaseRunOptions<Client> =
     });
 
 /** Refuses what the types forbid, for programs in JavaScript. */
-export function checkRunOptions(options: RunOptions | TransactionalRunOptions | DatabaseRunOptions<unknown>): void {
+const optionNames = [
+  "concurrency",
+  "database",
+  "eachBatch",
+  "eachMessage",
+  "onError",
+  "orderBy",
+  "outputs",
+  "retry",
+  "signal",
+  "transaction",
+];
+
+export function checkRunOptions(
+  options: RunOptions | TransactionalRunOptions | DatabaseRunOptions<unknown>,
+  logger: Logger,
+): void {
   const { eachBatch, eachMessage, onError, retry } = options as RunOptions;
   if ((eachMessage === undefined) === (eachBatch === undefined))
     throw clientError("CLIENT_INVALID_ARGUMENT", "run needs either the option eachMessage or eachBatch");
@@ -117,4 +134,5 @@ export function checkRunOptions(options: RunOptions | TransactionalRunOptions | 
   if (options.database !== undefined && options.transaction !== undefined)
     throw clientError("CLIENT_INVALID_OPTION", "run cannot have both database and transaction; send with an Outbox");
   checkHandlers({ eachBatch, eachMessage, onError });
+  warnOfUnknownOptions(options, optionNames, logger);
 }

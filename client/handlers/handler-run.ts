@@ -3,6 +3,7 @@
 // which order, and what the broker is told.
 
 import { backoffMs, type Logger, type TimerHandle } from "@blumfeld/core/base";
+import { nearestName } from "@blumfeld/core/model/settings";
 import { CallbackScope } from "../base/callbacks.ts";
 import type { ClientFacts } from "../base/client-facts.ts";
 import { clientError } from "../base/errors.ts";
@@ -213,6 +214,18 @@ export function checkHandlers(handlers: Readonly<Record<string, unknown>>): void
   for (const [name, handler] of Object.entries(handlers)) {
     if (handler == null || typeof handler === "function") continue;
     throw clientError("CLIENT_INVALID_OPTION", `${name}=${thrownText(handler)} is not a function`);
+  }
+}
+
+/** This only warns, because earlier releases have accepted any name. */
+export function warnOfUnknownOptions(options: object, known: readonly string[], logger: Logger): void {
+  for (const [name, value] of Object.entries(options)) {
+    if (value === undefined || known.includes(name)) continue;
+    const near = nearestName(name, known);
+    logger.warn(
+      {},
+      `${name} is not an option of run, and has no effect${near === null ? "" : `; did you mean ${near}?`}`,
+    );
   }
 }
 

@@ -19,6 +19,8 @@ export interface JobBuffer {
   buffered(): readonly ShareMessage[];
   /** Throws an error that the program has to get. */
   take(): ShareMessage | null | "closed";
+  /** Empties the buffer. The messages stay held. */
+  takeAll(): ShareMessage[];
   fetch(ask: ShareAsk): void;
   woken(signal: AbortSignal): Promise<void>;
   drop(messages: readonly ShareMessage[]): void;
@@ -57,10 +59,6 @@ export class JobSupply {
 
   get limits(): DeliveryLimits {
     return this.#setup.limits;
-  }
-
-  buffered(): readonly ShareMessage[] {
-    return this.#buffer.buffered();
   }
 
   /** Whether this member still has the message and has not acknowledged it. */
@@ -137,11 +135,26 @@ export class JobSupply {
   async clear(): Promise<void> {
     const settle = () => Promise.all([...this.#buffer.nodes.values()].map((node) => node.settled()));
     await settle();
-    // The response of a fetch is decoded some turns after its request is over.
-    await new Promise<void>((resolve) => this.#context.timers.atTurnEnd(resolve));
+    await this.#decoded();
     this.giveBack();
     for (const node of this.#buffer.nodes.values()) node.flush();
     await settle();
+  }
+
+  /** Takes the jobs that no handler has got and whose deliveries will count, also those that are still on their way. */
+  async takeRest(): Promise<ShareMessage[]> {
+    const counting = [...this.#buffer.nodes.values()].filter((node) => node.mayBringCountedJobs);
+    if (counting.length > 0) {
+      await Promise.all(counting.map((node) => node.settled()));
+      await this.#decoded();
+    }
+    this.giveBack();
+    return this.#buffer.takeAll();
+  }
+
+  /** The response of a fetch is decoded some turns after its request is over. */
+  #decoded(): Promise<void> {
+    return new Promise((resolve) => this.#context.timers.atTurnEnd(resolve));
   }
 
   /** Ends the share sessions, which sends the acknowledgements and returns all other messages. */

@@ -184,7 +184,7 @@ export class ShareConsumer implements AsyncIterable<ShareMessage>, AsyncDisposab
   async run(options: ShareRunOptions): Promise<void> {
     this.#checkOpen();
     if (this.#runner !== null) throw clientError("CLIENT_INVALID_ARGUMENT", "the consumer is already running");
-    checkShareRunOptions(options);
+    checkShareRunOptions(options, this.#cluster.context.programLogger);
     const concurrency = checkedNumber("concurrency", options.concurrency, 1, 1);
     const { clock, deadlines, programLogger: logger } = this.#cluster.context;
     // No job waits behind a retry here, and nobody would read retry topics.
@@ -199,6 +199,7 @@ export class ShareConsumer implements AsyncIterable<ShareMessage>, AsyncDisposab
       held: this.#held,
       buffered: () => this.#atHand,
       take: () => this.#takeJob(),
+      takeAll: () => this.#atHand.splice(0),
       fetch: (ask) => this.#fetchAll(ask),
       woken: (signal) => this.#wakers.woken(signal),
       drop: (messages) => this.#drop(messages),

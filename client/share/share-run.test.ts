@@ -5,10 +5,12 @@ import { expect, test } from "vitest";
 import { JobPace } from "./job-pace.ts";
 import { ShareRunner, type ShareRunOptions } from "./share-run.ts";
 
-function runOneAtATime(options: Partial<ShareRunOptions> = {}) {
+/** `unstarted`: the messages that no handler has got when the run ends. */
+function runOneAtATime(options: Partial<ShareRunOptions> = {}, unstarted: readonly object[] = []) {
   const acknowledged = new Map<number, string>();
   const time = new VirtualTime();
   const started: number[] = [];
+  const warnedOffsets: number[] = [];
   const sleepers: (() => void)[] = [];
   let arrive: (message: object | null) => void;
   let call: { resolve(): void; reject(error: Error): void };
@@ -18,7 +20,8 @@ function runOneAtATime(options: Partial<ShareRunOptions> = {}) {
         arrive = resolve;
       }),
     isHeld: ({ offset }: { offset: number }) => !acknowledged.has(offset),
-    buffered: () => [],
+    takeRest: async () => unstarted,
+    logger: { warn: ({ offset }: { offset: number }) => void warnedOffsets.push(offset) },
     suspicionOf: () => "none",
     giveBack(messages: readonly { offset: number }[] = []) {
       for (const { offset } of messages) acknowledged.set(offset, "given back");
@@ -54,7 +57,7 @@ function runOneAtATime(options: Partial<ShareRunOptions> = {}) {
     for (const wake of sleepers.splice(0)) wake();
     return nextTurn();
   }
-  return { acknowledged, deliver, endDelays, ended, fail, runner, started, succeed };
+  return { acknowledged, deliver, endDelays, ended, fail, runner, started, succeed, warnedOffsets };
 }
 
 /** The retry of the message 0 runs, and the message 1 has arrived meanwhile. */
@@ -143,4 +146,11 @@ test("a handler that fails by itself during a stop has its message released", as
   runner.stop();
   await Promise.all([fail(), expect(ended).rejects.toThrow("bad order")]);
   expect(acknowledged.get(0)).toBe("released");
+});
+
+test("a stop warns of a job that has not begun, if the broker will give it up", async () => {
+  const unstarted = [4, 5].map((deliveryCount) => ({ offset: deliveryCount, deliveryCount }));
+  const { runner, warnedOffsets } = runOneAtATime({}, unstarted);
+  await runner.drained();
+  expect(warnedOffsets).toEqual([5]);
 });

@@ -1,6 +1,6 @@
 // `run` of a share consumer: handlers, retries and dead letters, with the same meaning as for a consumer in a group.
 // Share groups keep no order, so a message whose handler takes long or that waits for a retry delays no other.
-import { mebibyte } from "@blumfeld/core/base";
+import { type Logger, mebibyte } from "@blumfeld/core/base";
 import type { ClientFacts } from "../base/client-facts.ts";
 import { clientError } from "../base/errors.ts";
 import {
@@ -11,6 +11,7 @@ import {
   type RunContext,
   type RunHost,
   type RunningCall,
+  warnOfUnknownOptions,
 } from "../handlers/handler-run.ts";
 import type { FailedMessages } from "../retry/failed-messages.ts";
 import type { ShareRetryOptions } from "../retry/options.ts";
@@ -41,12 +42,16 @@ export interface ShareRunOptions {
   readonly retry?: ShareRetryOptions;
 }
 
+/** `orderBy` has a warning of its own. */
+const optionNames = ["concurrency", "eachMessage", "onError", "orderBy", "retry", "signal"];
+
 /** Refuses what the types forbid, for programs in JavaScript. */
-export function checkShareRunOptions(options: ShareRunOptions): void {
+export function checkShareRunOptions(options: ShareRunOptions, logger: Logger): void {
   checkHandlers({ eachMessage: options.eachMessage ?? "undefined", onError: options.onError });
   const name = ["database", "transaction"].find((one) => Reflect.get(options, one) !== undefined);
   if (name !== undefined)
     throw clientError("CLIENT_INVALID_OPTION", `the option ${name} of run needs a Consumer instead of a ShareConsumer`);
+  warnOfUnknownOptions(options, optionNames, logger);
 }
 
 export interface ShareRunHost extends RunHost {
@@ -57,7 +62,7 @@ export interface ShareRunHost extends RunHost {
 
 export type Jobs = Pick<
   JobSupply,
-  "buffered" | "clear" | "giveBack" | "isHeld" | "limits" | "next" | "pace" | "suspicionOf"
+  "clear" | "giveBack" | "isHeld" | "limits" | "next" | "pace" | "suspicionOf" | "takeRest"
 >;
 
 /** No job is acquired while those that wait for a retry keep this much in memory. Each keeps its whole response. */
@@ -100,6 +105,7 @@ export class ShareRunner extends HandlerRun<ShareCall> {
   #waitingBytes = 0;
   /** Whether a suspect runs, or waits until it can run alone. */
   #isIsolating = false;
+  #finishing: Promise<void> | null = null;
 
   constructor(
     options: ShareRunOptions,
@@ -121,11 +127,18 @@ export class ShareRunner extends HandlerRun<ShareCall> {
   protected override onStop(): void {
     this.#ending.abort();
     this.#jobs.giveBack();
-    // Apache Kafka would archive a buffered job in its last delivery when the share session ends.
-    for (const message of this.#jobs.buffered().filter((one) => this.#isLastDelivery(one) && !this.#inHand.has(one))) {
-      this.#inHand.add(message);
-      void this.#work(message);
-    }
+  }
+
+  override drained(): Promise<void> {
+    this.#finishing ??= super.drained().then(() => this.#keepUnstarted());
+    return this.#finishing;
+  }
+
+  /** Apache Kafka would archive a job in its last delivery when the share session ends, even if no handler has got it. */
+  async #keepUnstarted(): Promise<void> {
+    const unstarted = await this.#jobs.takeRest();
+    this.#interrupted.push(...unstarted);
+    await Promise.all(unstarted.filter((one) => this.#isLastDelivery(one)).map((one) => this.#keepLast(one)));
   }
 
   protected override isDrained(): boolean {

@@ -147,6 +147,30 @@ describe.each([
     expect([await letters(), await rest()]).toEqual(isKafka && Kind === ShareConsumer ? [[["a", 5]], []] : [[], ["a"]]);
   });
 
+  if (Kind === ShareConsumer)
+    test("a job whose last delivery reaches a stopping worker is not lost", async () => {
+      const { deadLetter, letters, rest, run, topic } = await queueOf("a");
+      const retry = { delays: [600_000], deadLetter };
+      const interrupt: Handler = (_value, _context, stop) => {
+        stop();
+        throw new Error("bad");
+      };
+      for (let start = 0; start < 3; start++) await run(interrupt, { retry });
+      let stopping: Promise<unknown> | undefined;
+      async function handOver(...call: Parameters<Handler>): Promise<void> {
+        await producer.send({ topic, value: "b" });
+        await new Promise<void>((resolve) => {
+          const stopWhileFetching: Handler = (_value, _context, stop) =>
+            letTimePass(300, "the second handler's fetch reaches the broker").then(stop).then(resolve);
+          stopping = run(stopWhileFetching, { retry, concurrency: 2 }, { fetchWaitMsMax: 4000 });
+        });
+        interrupt(...call);
+      }
+      await run(handOver, { retry });
+      await stopping;
+      expect([await letters(), await rest()]).toEqual(isKafka ? [[["a", 5]], []] : [[], ["a"]]);
+    });
+
   test("a misspelt option of retry is named", async () => {
     const { logger, run } = await queueOf("a");
     await run(failingAt("", "a"), { retry: { deadletter: "dead" } as object });
