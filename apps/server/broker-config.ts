@@ -4,7 +4,7 @@ import { hostname } from "node:os";
 import type { BrokerConfig, ListenerConfig } from "@blumfeld/broker";
 import { commaList, type Uuid } from "@blumfeld/core/base";
 import { supportedFeatures } from "@blumfeld/core/controller";
-import type { BrokerSettings, Endpoint } from "@blumfeld/core/model/settings";
+import { type BrokerSettings, type Endpoint, isLoopback } from "@blumfeld/core/model/settings";
 
 /** Requests that take longer are logged as slow. For comparison: one round of Node.js's event loop should take a hundredth of this time. */
 const slowRequestMsDefault = 1_000;
@@ -67,7 +67,7 @@ const everywhere = ["", "0.0.0.0", "::"];
 
 /** This node's entry of `controller.quorum.voters`, unless its host is a loopback or wildcard address. */
 function ownVoter({ shape }: BrokerSettings): { readonly host: string; readonly port: number } | undefined {
-  const isLocal = (host: string): boolean => everywhere.includes(host) || /^(localhost|127\..*|::1)$/.test(host);
+  const isLocal = (host: string): boolean => everywhere.includes(host) || isLoopback(host);
   return shape.quorumVoters.find(({ host, nodeId }) => nodeId === shape.nodeId && !isLocal(host));
 }
 

@@ -68,3 +68,10 @@ export function parseHostAndPort(text: string): { host: string; port: number } |
 export function formatHostAndPort(host: string, port: number): string {
   return `${host.includes(":") ? `[${host}]` : host}:${port}`;
 }
+
+export const isLoopback = (host: string): boolean => /^(localhost|\[?::1\]?|127(\.\d+){3})$/.test(host);
+
+/** The options of `docker run` with which a container's listener is reached, and advertised, at this port of the host. */
+export function publishingOptions(listenerName: string, host: string, port = "PORT"): string {
+  return `-p ${port}:${port} -e KAFKA_ADVERTISED_LISTENERS=${listenerName}://${host}:${port}`;
+}

@@ -1,6 +1,6 @@
 // The addresses that a node's ready line names in the image, whose own loopback address is of no use to a reader.
 import { hostname } from "node:os";
-import { type BrokerSettings, formatHostAndPort } from "@blumfeld/core/model/settings";
+import { type BrokerSettings, formatHostAndPort, publishingOptions } from "@blumfeld/core/model/settings";
 import { containerLinks } from "@blumfeld/host/process";
 import type { CliIo } from "@blumfeld/terminal/io";
 
@@ -23,7 +23,7 @@ export function containerAddresses(
   const { listenerName, port } = dialled;
   const advice =
     `Clients of a published port are sent to 127.0.0.1:${port}. For another port, or for clients on other machines, ` +
-    `use -p PORT:PORT -e KAFKA_ADVERTISED_LISTENERS=${listenerName}://HOST:PORT, with the HOST auto for this machine. ` +
+    `use ${publishingOptions(listenerName, "HOST")}, with the HOST auto for this machine. ` +
     `Other containers connect to this container directly.\n`;
   return { addresses, advice };
 }

@@ -2,12 +2,12 @@
 // and a smaller one drains the last ones.
 
 import { Admin } from "@blumfeld/client";
+import { isLoopback } from "@blumfeld/core/model/settings";
 import { Drainage } from "../balance/drainage.ts";
 import { removeBroker } from "../balance/removal.ts";
 import { nodeOptionsVariable } from "../base/supervised.ts";
 import { ServiceProcess } from "../services/service-process.ts";
 import { serviceTable } from "../services/service-table.ts";
-import { isLoopback } from "../services/surroundings.ts";
 import {
   clientAddressOf,
   deleteNode,

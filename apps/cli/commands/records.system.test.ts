@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Admin } from "@blumfeld/client";
-import type { CliIo } from "@blumfeld/terminal/io";
+import { type CliIo, processIo } from "@blumfeld/terminal/io";
 import { keepsOldRecords } from "@blumfeld/testing/support/eager-housekeeping.ts";
 import { letTimePass } from "@blumfeld/testing/support/real-time.ts";
 import { type RunningBroker, startBroker } from "blumfeld";
@@ -160,4 +160,28 @@ describe("what is wrong is told", () => {
     expect(run.error).not.toContain("    at ");
     expect(run.code).toBe(code);
   });
+});
+
+test("Ctrl+C ends a producer quietly, although its input then fails", async () => {
+  let stop = (): void => {};
+  let error = "";
+  async function* typed(): AsyncGenerator<Uint8Array> {
+    yield Buffer.from("hello\n");
+    stop();
+    throw new Error("Premature close");
+  }
+  const code = await runBlum(["produce", "typed"], {
+    ...processIo,
+    input: typed(),
+    environment: { BLUM_BOOTSTRAP: broker.bootstrap },
+    error(text) {
+      error += text;
+    },
+    onStopSignal(callback) {
+      stop = () => callback("SIGINT");
+      return () => {};
+    },
+  });
+  expect([code, error]).toEqual([0, expect.not.stringContaining("Premature close")]);
+  expect((await blum(["consume", "typed", "--exit"])).out).toBe("hello\n");
 });

@@ -1,6 +1,8 @@
 // Turns the flags of `blum start` into the options of a node, and into what its services need to know about it.
+
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { isLoopback } from "@blumfeld/core/model/settings";
 import { parsePairs } from "@blumfeld/terminal/connection/flags";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode } from "@blumfeld/terminal/io";
@@ -8,7 +10,7 @@ import type { RunningBroker, StartOptions } from "blumfeld";
 import type { Server } from "../base/load-server.ts";
 import { nodeOptionsVariable, supervisedVariable } from "../base/supervised.ts";
 import type { SecureFolder } from "../secure/secure-folder.ts";
-import { isLoopback, type Surroundings } from "../services/surroundings.ts";
+import type { Surroundings } from "../services/surroundings.ts";
 import type { StartRestore } from "../standby/start-restore.ts";
 
 export interface StartFlags {

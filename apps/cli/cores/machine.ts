@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { dirname, resolve } from "node:path";
-import { type BrokerSettings, formatHostAndPort, parseListener } from "@blumfeld/core/model/settings";
+import { type BrokerSettings, formatHostAndPort, isLoopback, parseListener } from "@blumfeld/core/model/settings";
 import { machineName } from "@blumfeld/host/process";
 import { TcpNetwork } from "@blumfeld/host/transport";
 import { CliFailure } from "@blumfeld/terminal/failure";
@@ -17,7 +17,6 @@ import {
   type Started,
   type SupervisorOptions,
 } from "../cluster/supervisor.ts";
-import { isLoopback } from "../services/surroundings.ts";
 import { refuseFewerCores, refuseMountPoints } from "./core-directories.ts";
 import { planCores, takenId } from "./core-settings.ts";
 import { startMachinePage } from "./machine-page.ts";

@@ -161,3 +161,8 @@ test("a numbered broker starts if it shows that it is alone, or has run before",
     for (const host of ["kafka-0", "kafka-2.brokers"]) prepare(ofZooKeeper(host), { dataDirectory });
   }).not.toThrow();
 });
+
+test("BLUM_PUBLISHED_PORTS is auto or off", () => {
+  expect(() => prepare({ BLUM_PUBLISHED_PORTS: "true" })).toThrow('BLUM_PUBLISHED_PORTS is "true"');
+  for (const value of ["auto", "off"]) expect(prepare({ BLUM_PUBLISHED_PORTS: value }).warnings).toEqual([]);
+});

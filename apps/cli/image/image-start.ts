@@ -42,6 +42,7 @@ const aboutSecurity = /(^|\.)(sasl|ssl|tls|jaas|acls?|auth\w*|users?|passwords?|
 
 /** Returns the options with the variables' settings. Formats new data directories if the cluster's id is given. */
 export function withImageVariables(original: CliIo, options: StartOptions): StartOptions {
+  checkPublishedPorts(original.environment);
   const { hasDefaultPassword, io, logins, settings } = imageNodeIn(original, options);
   // Variables that name the node's roles replace a properties file. An empty file turns the defaults of a single node
   // off.
@@ -82,6 +83,11 @@ export function withImageVariables(original: CliIo, options: StartOptions): Star
       "correct the variable, or choose an empty data directory",
     );
   return given;
+}
+
+function checkPublishedPorts({ BLUM_PUBLISHED_PORTS: value = "off" }: CliIo["environment"]): void {
+  if (value === "auto" || value === "off") return;
+  throw new CliFailure(`BLUM_PUBLISHED_PORTS is ${JSON.stringify(value)}`, "set it to auto or off", exitCode.usage);
 }
 
 /** The settings that the variables give a node, its first users, and the variables by the names of apache/kafka. */

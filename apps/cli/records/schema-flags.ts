@@ -1,10 +1,10 @@
 // The options by which `blum consume` and `blum produce` find the Schema Registry. The registry's code is loaded only
 // when a record needs it.
+import { isLoopback } from "@blumfeld/core/model/settings";
 import type { RegistryClient } from "@blumfeld/registry/client";
 import { bootstrapOf } from "@blumfeld/terminal/connection/connection";
 import type { CliIo } from "@blumfeld/terminal/io";
 import type { RegistryFlags } from "../schema/registry-flags.ts";
-import { isLoopback } from "../services/surroundings.ts";
 
 export interface SchemaFlags extends RegistryFlags {
   readonly raw?: boolean;

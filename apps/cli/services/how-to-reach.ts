@@ -1,11 +1,13 @@
 // What `blum start --with` says when its services are ready: who can reach them, and how the other `blum` commands find
 // them.
+
 import { join } from "node:path";
+import { isLoopback } from "@blumfeld/core/model/settings";
 import { shellRulesOf } from "@blumfeld/host/system";
 import { adminName } from "../secure/how-to-connect.ts";
 import type { ReadyService } from "./service-process.ts";
 import type { ServiceRow } from "./service-row.ts";
-import { isLoopback, type Surroundings } from "./surroundings.ts";
+import type { Surroundings } from "./surroundings.ts";
 
 export interface ReachedService extends ReadyService {
   readonly row: ServiceRow;

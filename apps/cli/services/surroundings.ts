@@ -28,8 +28,6 @@ export interface Surroundings {
  */
 export const besideVariable = "BLUM_BESIDE";
 
-export const isLoopback = (host: string): boolean => /^(localhost|\[?::1\]?|127(\.\d+){3})$/.test(host);
-
 /** The options with which a command connects to the broker as its administrator. */
 export const connectionTo = ({ bootstrap, secureDirectory }: Surroundings) => ({
   bootstrap,

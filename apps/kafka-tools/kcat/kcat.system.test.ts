@@ -112,3 +112,9 @@ test("what is called wrongly is told with the next step", async () => {
     expect(error.split("\n")[1]).toMatch(/^ {6}\S/);
   }
 });
+
+test.each(["20000", "0"])("-P takes message.timeout.ms=%s, which Java's producer would refuse", async (timeoutMs) => {
+  const topic = `timed-${timeoutMs}`;
+  await kcatWith("one\n", "-P", "-t", topic, "-X", `message.timeout.ms=${timeoutMs}`);
+  expect(await kcat("-C", "-t", topic, "-e", "-q")).toBe("one\n");
+});

@@ -3,15 +3,12 @@
 import type { Admin, ClusterDescription } from "@blumfeld/client";
 import { version } from "@blumfeld/core/base";
 import { type Finding, ok, problem, warning } from "@blumfeld/core/base/findings";
+import { isLoopback, publishingOptions } from "@blumfeld/core/model/settings";
 import { ApiKey } from "@blumfeld/core/protocol";
 
 const answerMsMax = 5000;
 /** The minimum share of free disk space. Less than `warning` is reported as a warning, less than `problem` as a problem. */
 const freeShareMin = { warning: 0.15, problem: 0.05 } as const;
-
-function isLoopback(host: string): boolean {
-  return host === "localhost" || host === "::1" || host.startsWith("127.");
-}
 
 /** Connects from this machine to the addresses that the brokers advertise to clients. Fenced brokers are only named, because no client is sent there. */
 export async function checkListeners(admin: Admin, cluster: ClusterDescription, bootstrap: string): Promise<Finding[]> {
@@ -30,7 +27,7 @@ export async function checkListeners(admin: Admin, cluster: ClusterDescription, 
       const inContainer = (name: string): string =>
         cluster.nodes.length > 1 || bootstrapPort === undefined
           ? ""
-          : `; for a container, use -p ${bootstrapPort}:${bootstrapPort} -e KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://${name}:${bootstrapPort}`;
+          : `; for a container, use ${publishingOptions("PLAINTEXT", name, bootstrapPort)}, with your listener's name`;
       if (isLoopback(host) && !isLoopback(bootstrapHost))
         return problem(
           check,

@@ -1,6 +1,7 @@
 // Reports what the brokers know about connections: nodes that they cannot reach, and clients of a published port.
 import { groupBy, someOf } from "@blumfeld/core/base";
 import { type Finding, ok, warning } from "@blumfeld/core/base/findings";
+import { publishingOptions } from "@blumfeld/core/model/settings";
 import type { LogDirState } from "./log-dir-states.ts";
 
 type State = Pick<LogDirState, "brokerId" | "publishedPorts" | "unreachablePeers">;
@@ -25,8 +26,7 @@ export function checkPublishedPorts(states: readonly State[]): Finding[] {
   return states.flatMap(({ brokerId, publishedPorts }) =>
     publishedPorts.map(({ listener, port, remoteClient }) => {
       const sent = `broker ${brokerId} sends the clients of its published port to 127.0.0.1:${port}`;
-      const setting = (host: string): string =>
-        `use -p PORT:PORT -e KAFKA_ADVERTISED_LISTENERS=${listener}://${host}:PORT`;
+      const setting = (host: string): string => `use ${publishingOptions(listener, host)}`;
       if (remoteClient === null) return ok("published port", `${sent}; for another port, ${setting("auto")}`);
       return warning(
         "published port",
