@@ -7,7 +7,10 @@ const inImage = { BLUM_PUBLISHED_PORTS: "auto" };
 const bridge = [{ cidr: "172.17.0.2/16", gateway: "172.17.0.1" }];
 
 function advertising(address: string) {
-  const properties = { listeners: "PLAINTEXT://:9092", "advertised.listeners": `PLAINTEXT://${address}` };
+  const properties = {
+    listeners: "PLAINTEXT://:9092,CONTROLLER://:9093",
+    "advertised.listeners": `PLAINTEXT://${address}`,
+  };
   return configureNode({ properties, storage: "memory" }).settings;
 }
 

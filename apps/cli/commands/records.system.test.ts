@@ -182,6 +182,6 @@ test("Ctrl+C ends a producer quietly, although its input then fails", async () =
       return () => {};
     },
   });
-  expect([code, error]).toEqual([0, expect.not.stringContaining("Premature close")]);
+  expect([code, error]).toEqual([130, "blum: stopped after 1 of 1 records were acknowledged\n"]);
   expect((await blum(["consume", "typed", "--exit"])).out).toBe("hello\n");
 });
