@@ -33,6 +33,8 @@ const suspicionNames: readonly Suspicion[] = ["none", "suspect", "culprit"];
 const recordLimitMode = 1;
 /** A job that has waited this long for a handler goes to other workers. */
 const bufferedMsMax = 500;
+/** How long a stop waits for the response to a fetch after the broker's own deadline. */
+const lateMsMax = 1000;
 
 export class JobSupply {
   readonly pace = new JobPace();
@@ -141,15 +143,29 @@ export class JobSupply {
     await settle();
   }
 
-  /** Takes the jobs that no handler has got and whose deliveries will count, also those that are still on their way. */
-  async takeRest(): Promise<ShareMessage[]> {
-    const counting = [...this.#buffer.nodes.values()].filter((node) => node.mayBringCountedJobs);
-    if (counting.length > 0) {
-      await Promise.all(counting.map((node) => node.settled()));
-      await this.#decoded();
-    }
-    this.giveBack();
-    return this.#buffer.takeAll();
+  /**
+   * Passes the jobs that no handler has got, and whose deliveries will count, to `keep`: the buffered ones at once, and
+   * those that are on their way when they arrive.
+   */
+  async takeRest(keep: (jobs: readonly ShareMessage[]) => Promise<void>): Promise<void> {
+    const take = (): Promise<void> => {
+      this.giveBack();
+      return keep(this.#buffer.takeAll());
+    };
+    const counting = [...this.#buffer.nodes.values()].filter((node) => node.isFetching && !node.knowsWorkers);
+    await Promise.all([take(), ...counting.map((node) => this.#fetched(node).then(take))]);
+  }
+
+  /** A frozen broker is given up, so that it does not keep the sessions with the others open. */
+  async #fetched(node: ShareNode): Promise<void> {
+    await new Promise<void>((resolve) => {
+      const timer = this.#context.deadlines.after(this.#options.fetchWaitMsMax + lateMsMax, resolve);
+      void node.settled().then(() => {
+        timer.cancel();
+        resolve();
+      });
+    });
+    await this.#decoded();
   }
 
   /** The response of a fetch is decoded some turns after its request is over. */

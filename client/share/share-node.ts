@@ -84,11 +84,6 @@ export class ShareNode {
     return this.#pending.size > 0;
   }
 
-  /** Whether a fetch is on its way to a broker that counts every delivery, as Apache Kafka does. */
-  get mayBringCountedJobs(): boolean {
-    return this.isFetching && !this.knowsWorkers && this.#cluster.isConnected(this.nodeId, "fetch");
-  }
-
   acknowledgementsOf(where: SharePartition, mayHaveExpired = false): Acknowledgements {
     // The request starts in a later turn, so it takes the acknowledgements that the caller is about to add.
     if (mayHaveExpired && this.#doubtful.size === 0)

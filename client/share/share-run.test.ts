@@ -20,7 +20,7 @@ function runOneAtATime(options: Partial<ShareRunOptions> = {}, unstarted: readon
         arrive = resolve;
       }),
     isHeld: ({ offset }: { offset: number }) => !acknowledged.has(offset),
-    takeRest: async () => unstarted,
+    takeRest: (keep: (jobs: readonly object[]) => Promise<void>) => keep(unstarted),
     logger: { warn: ({ offset }: { offset: number }) => void warnedOffsets.push(offset) },
     suspicionOf: () => "none",
     giveBack(messages: readonly { offset: number }[] = []) {
@@ -148,9 +148,10 @@ test("a handler that fails by itself during a stop has its message released", as
   expect(acknowledged.get(0)).toBe("released");
 });
 
-test("a stop warns of a job that has not begun, if the broker will give it up", async () => {
+test("a stop warns at once of a job that has not begun, if the broker will give it up", async () => {
   const unstarted = [4, 5].map((deliveryCount) => ({ offset: deliveryCount, deliveryCount }));
-  const { runner, warnedOffsets } = runOneAtATime({}, unstarted);
-  await runner.drained();
+  const { deliver, runner, warnedOffsets } = runOneAtATime({}, unstarted);
+  await deliver(0);
+  await nextTurn(runner.stop());
   expect(warnedOffsets).toEqual([5]);
 });

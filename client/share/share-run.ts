@@ -105,7 +105,7 @@ export class ShareRunner extends HandlerRun<ShareCall> {
   #waitingBytes = 0;
   /** Whether a suspect runs, or waits until it can run alone. */
   #isIsolating = false;
-  #finishing: Promise<void> | null = null;
+  #keeping: Promise<void> | null = null;
 
   constructor(
     options: ShareRunOptions,
@@ -126,17 +126,17 @@ export class ShareRunner extends HandlerRun<ShareCall> {
 
   protected override onStop(): void {
     this.#ending.abort();
-    this.#jobs.giveBack();
+    // This does not wait for the handlers, because the process may be killed before a slow one ends.
+    this.#keeping = this.#jobs.takeRest((unstarted) => this.#keepUnstarted(unstarted));
   }
 
-  override drained(): Promise<void> {
-    this.#finishing ??= super.drained().then(() => this.#keepUnstarted());
-    return this.#finishing;
+  override async drained(): Promise<void> {
+    await super.drained();
+    await this.#keeping;
   }
 
   /** Apache Kafka would archive a job in its last delivery when the share session ends, even if no handler has got it. */
-  async #keepUnstarted(): Promise<void> {
-    const unstarted = await this.#jobs.takeRest();
+  async #keepUnstarted(unstarted: readonly ShareMessage[]): Promise<void> {
     this.#interrupted.push(...unstarted);
     await Promise.all(unstarted.filter((one) => this.#isLastDelivery(one)).map((one) => this.#keepLast(one)));
   }
