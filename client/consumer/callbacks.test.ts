@@ -186,8 +186,8 @@ describe("a handler", () => {
     const emitWarning = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
     onTestFinished(() => emitWarning.mockRestore());
     fixture.fill(0, 1);
-    const handler = fixture.handler("0:0");
-    void fixture.member({ pollIntervalMsMax: 1000, logger: undefined }).run(handler);
+    const { eachMessage } = fixture.handler("0:0");
+    void fixture.member({ pollIntervalMsMax: 1000, logger: undefined }).run({ eachMessage });
     await fixture.advance(5000);
     const detail = '{"topic":"orders","partition":0,"offset":0}';
     expect(emitWarning.mock.calls).toEqual([
