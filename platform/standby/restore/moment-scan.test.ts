@@ -114,3 +114,17 @@ test("a commit is judged by its own checkpoint, and is settled only long before 
     scan.read("p", 0, new RecordBatchView(bytes, 0));
   expect(scan.parts).toMatchObject([{ firstOffset: 2 }]);
 });
+
+test("a part is not open if the source has deleted it before its marker was copied", () => {
+  function partsOf(startOffset: number, ...later: [offset: number, shape: BatchShape][]) {
+    const scan = new MomentScan({ ...moment, starts: new Map([["p", { startOffset }]]) });
+    for (const [offset, shape] of [[38, {}], [39, {}], ...later] as const)
+      scan.read("p", 0, batchAt(offset, { atMs: 999_000, producerId: 1, ...shape }));
+    return scan.parts.map(({ commit, epoch, firstOffset }) => [firstOffset, epoch, commit?.offset]);
+  }
+  expect(partsOf(39)).toEqual([[38, 0, undefined]]);
+  expect(partsOf(40)).toEqual([]);
+  expect(partsOf(40, [40, { marker: "commit" }])).toEqual([[38, 0, 40]]);
+  expect(partsOf(40, [40, {}])).toEqual([[38, 0, undefined]]);
+  expect(partsOf(41, [41, { producerEpoch: 1 }], [42, { marker: "commit" }])).toEqual([[41, 1, 42]]);
+});

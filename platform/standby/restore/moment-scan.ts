@@ -17,6 +17,8 @@ export interface Moment {
   readonly exact?: ExactCheckpoint | null;
   /** The partitions in which jobs keep their positions. Whoever writes there counts as committing offsets. */
   readonly positionLogs?: ReadonlySet<string>;
+  /** Where the partitions begin at the last checkpoint. */
+  readonly starts?: ReadonlyMap<string, { readonly startOffset: number }>;
 }
 
 /** The allowance for clocks that differ, and for the time between a record's timestamp and its writing. */
@@ -35,6 +37,8 @@ interface ScannedPartition {
   latestMarkerMs: number;
   /** The transactions that are open in the partition, by their producers' ids. */
   readonly open: Map<number, TransactionPart>;
+  /** For each of these producers, the end of its last batch. */
+  readonly writtenEnds: Map<number, number>;
 }
 
 export class MomentScan {
@@ -66,8 +70,19 @@ export class MomentScan {
     return [
       ...this.#settled.values(),
       ...this.#committed,
-      ...[...this.#partitions.values()].flatMap(({ open }) => [...open.values()]),
+      ...[...this.#partitions.values()]
+        .flatMap(({ open }) => [...open.values()])
+        .filter((part) => !this.#isDeleted(part)),
     ];
+  }
+
+  /**
+   * Whether the source has deleted all records of a part that has no marker yet. It may have deleted the marker too,
+   * before the backup could copy it, as Streams does in a repartition topic. Such a part only seems to be open.
+   */
+  #isDeleted({ partition, producerId }: TransactionPart): boolean {
+    const startOffset = this.#moment.starts?.get(partition)?.startOffset ?? 0;
+    return this.#partitions.get(partition)!.writtenEnds.get(producerId)! <= startOffset;
   }
 
   /**
@@ -88,6 +103,7 @@ export class MomentScan {
       isInDoubt: false,
       latestMarkerMs: 0,
       open: new Map(),
+      writtenEnds: new Map(),
     };
     this.#partitions.set(name, partition);
     const marker = markerOf(batch);
@@ -103,17 +119,22 @@ export class MomentScan {
     const part = partition.open.get(producerId);
     if (marker !== null) {
       partition.open.delete(producerId);
+      partition.writtenEnds.delete(producerId);
       if (part !== undefined && marker === "commit") this.#commit(part, checkpointIndex, batch, partition);
       return;
     }
     if (batch.isControl || batch.recordCount === 0) return;
     const { maxTimestamp, producerEpoch: epoch } = batch;
-    if (part !== undefined) {
+    // No transaction spans two epochs, so the marker of a deleted part would have come before this batch.
+    const isContinued = part !== undefined && (part.epoch === epoch || !this.#isDeleted(part));
+    if (isContinued) {
+      partition.writtenEnds.set(producerId, batch.nextOffset);
       part.lastMs = Math.max(part.lastMs, maxTimestamp);
       return;
     }
     // A part that begins long after the moment cannot belong to a transaction that had ended by then, so it is ignored.
     if (checkpointIndex > lastCheckpoint && partition.latestMarkerMs > atMs + slackMs) return;
+    partition.writtenEnds.set(producerId, batch.nextOffset);
     partition.open.set(producerId, {
       producerId,
       epoch,

@@ -295,7 +295,7 @@ function candidatesOf(before: Contents, after: Contents, isWanted: (name: string
 async function scanMoment(
   store: BackupStore,
   { checkpoints, files, checkpointIndex }: History,
-  { after, atMs, holes, newest }: Surroundings,
+  { after, atMs, before, holes, newest }: Surroundings,
   exact: ExactCheckpoint | null,
   reading: Omit<FileReading, "isNeeded">,
 ): Promise<{ scan: MomentScan; scanned: Set<PlannedFile> }> {
@@ -310,6 +310,7 @@ async function scanMoment(
     checkpointIndex,
     exact,
     positionLogs: new Set(positionLogs),
+    starts: before.partitions,
     checkpointsMs: checkpoints.map((checkpoint) => checkpoint.atMs),
   });
   const isExact = checkpoints[checkpointIndex]?.atMs === atMs;

@@ -6,16 +6,17 @@ export interface BatchShape {
   readonly value?: string;
   /** With this, the batch is transactional. */
   readonly producerId?: number;
+  readonly producerEpoch?: number;
   readonly marker?: "commit" | "abort";
 }
 
 export function batchAt(
   baseOffset: number,
-  { atMs = 0, marker, producerId, value = "v" }: BatchShape = {},
+  { atMs = 0, marker, producerEpoch = 0, producerId, value = "v" }: BatchShape = {},
 ): RecordBatchView {
   const builder = new RecordBatchBuilder();
   if (marker === undefined) builder.append(atMs, null, Buffer.from(value));
   else builder.append(atMs, controlKey(marker), endTxnMarkerValue(0));
-  const producer = producerId !== undefined && { transactional: true, producerId, producerEpoch: 0, baseSequence: 0 };
+  const producer = producerId !== undefined && { transactional: true, producerId, producerEpoch, baseSequence: 0 };
   return new RecordBatchView(builder.build({ baseOffset, control: marker !== undefined, ...producer }), 0);
 }
