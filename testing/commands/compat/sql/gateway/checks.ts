@@ -114,11 +114,17 @@ async function jdbcCheck(flinkUrl: string, ourUrl: string, folder: string): Prom
   return sameAsFlink(name, flink, ours);
 }
 
-const sameAsFlink = (name: string, flink: string, ours: string): Check => ({
-  name,
-  ok: flink !== "" && flink === ours,
-  why: `Flink:\n${flink}\nBlumfeld:\n${ours}`,
-});
+/** Names only the first line that differs, because the report leaves out the middle of a long reason. */
+function sameAsFlink(name: string, flink: string, ours: string): Check {
+  const flinkLines = flink.split("\n");
+  const ourLines = ours.split("\n");
+  const at = flinkLines.findIndex((line, index) => line !== ourLines[index]);
+  return {
+    name,
+    ok: flink !== "" && flink === ours,
+    why: `line ${at + 1} differs.\nFlink: ${flinkLines[at]}\nBlumfeld: ${ourLines[at]}`,
+  };
+}
 
 /** Waits until a job of the Flink cluster has ended, for `jobMsMax` at most. Returns its state. */
 async function endStateOf({ clusterUrl }: FlinkGateway, id: string): Promise<string> {
