@@ -156,7 +156,7 @@ export class JobSupply {
     await Promise.all([take(), ...counting.map((node) => this.#fetched(node).then(take))]);
   }
 
-  /** A frozen broker is given up, so that it does not keep the sessions with the others open. */
+  /** Waits for the node's fetch. A frozen broker is given up, so that the sessions with the others can be closed. */
   async #fetched(node: ShareNode): Promise<void> {
     await new Promise<void>((resolve) => {
       const timer = this.#context.deadlines.after(this.#options.fetchWaitMsMax + lateMsMax, resolve);
@@ -168,7 +168,7 @@ export class JobSupply {
     await this.#decoded();
   }
 
-  /** The response of a fetch is decoded some turns after its request is over. */
+  /** Waits for the end of this turn, because a fetch's response is decoded only after its request has settled. */
   #decoded(): Promise<void> {
     return new Promise((resolve) => this.#context.timers.atTurnEnd(resolve));
   }
