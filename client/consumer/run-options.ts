@@ -108,7 +108,6 @@ export type DatabaseRunOptions<Client> =
       readonly eachMessage?: undefined;
     });
 
-/** Refuses what the types forbid, for programs in JavaScript. */
 const optionNames = [
   "concurrency",
   "database",
@@ -122,6 +121,7 @@ const optionNames = [
   "transaction",
 ];
 
+/** Refuses what the types forbid, for programs in JavaScript. */
 export function checkRunOptions(
   options: RunOptions | TransactionalRunOptions | DatabaseRunOptions<unknown>,
   logger: Logger,

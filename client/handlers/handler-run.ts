@@ -217,15 +217,13 @@ export function checkHandlers(handlers: Readonly<Record<string, unknown>>): void
   }
 }
 
-/** This only warns, because earlier releases have accepted any name. */
+/** Warns of the options that `run` does not know. Refusing them would break programs of earlier releases. */
 export function warnOfUnknownOptions(options: object, known: readonly string[], logger: Logger): void {
   for (const [name, value] of Object.entries(options)) {
     if (value === undefined || known.includes(name)) continue;
     const near = nearestName(name, known);
-    logger.warn(
-      {},
-      `${name} is not an option of run, and has no effect${near === null ? "" : `; did you mean ${near}?`}`,
-    );
+    const hint = near === null ? "" : `; did you mean ${near}?`;
+    logger.warn({}, `${name} is not an option of run, and has no effect${hint}`);
   }
 }
 

@@ -42,7 +42,7 @@ export interface ShareRunOptions {
   readonly retry?: ShareRetryOptions;
 }
 
-/** `orderBy` has a warning of its own. */
+/** The list includes `orderBy`, which has no effect here, because `ShareRunner` warns of it with the reason. */
 const optionNames = ["concurrency", "eachMessage", "onError", "orderBy", "retry", "signal"];
 
 /** Refuses what the types forbid, for programs in JavaScript. */

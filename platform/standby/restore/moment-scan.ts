@@ -37,7 +37,7 @@ interface ScannedPartition {
   latestMarkerMs: number;
   /** The transactions that are open in the partition, by their producers' ids. */
   readonly open: Map<number, TransactionPart>;
-  /** For each of these producers, the end of its last batch. */
+  /** For each producer in `open`, the offset after its last batch. */
   readonly writtenEnds: Map<number, number>;
 }
 
