@@ -57,6 +57,7 @@ import type { RequestWithLineage } from "./history/history-guard.ts";
 import { QuorumCore } from "./quorum-core.ts";
 import { loadQuorum, loadRefusal } from "./quorum-loader.ts";
 import type { QuorumAddress, QuorumOptions } from "./quorum-options.ts";
+import { Follower } from "./roles/follower.ts";
 import { Leader } from "./roles/leader.ts";
 import type { RoleName } from "./roles/role.ts";
 import type { QuorumState } from "./storage/quorum-state.ts";
@@ -145,6 +146,15 @@ export class QuorumReplica implements MetadataQuorum, ReplicatedLog {
     const { core } = this;
     const place = core.role.leaderPlace;
     return core.leader.leaderId < 0 || place === null ? null : core.addressOf(place);
+  }
+
+  /**
+   * Whether the current leader has answered a fetch of this process. Until then, the leader may be the one that the disk
+   * remembers, and the node with its id may lead another history by now.
+   */
+  get isAcceptedByLeader(): boolean {
+    const { role } = this.core;
+    return role instanceof Follower && role.hasFetched;
   }
 
   /** Every record before this offset has been passed to the listeners of the quorum. */

@@ -29,6 +29,16 @@ test.each([
   expect([one.problem, two.problem, one.names, one.quorum!.leaderAndEpoch]).toEqual([null, null, ["new"], leader]);
 });
 
+test("a node is not accepted by a leader that only its disk remembers", async () => {
+  const quorum = await TestQuorum.founded();
+  const follower = quorum.voters.find((node) => node !== quorum.leader)!;
+  const { leaderId } = follower.quorum!.leaderAndEpoch;
+  expect(follower.quorum!.isAcceptedByLeader).toBe(true);
+  await quorum.crash(...quorum.voters);
+  await quorum.start(follower);
+  expect([follower.quorum!.leaderAndEpoch.leaderId, follower.quorum!.isAcceptedByLeader]).toEqual([leaderId, false]);
+});
+
 test.each([
   ["in a new epoch", { hasElection: false, hasLineages: true, options: {} }, /one history has epoch/],
   ["in the same epoch", { hasElection: true, hasLineages: true, options: {} }, /has different records/],

@@ -18,7 +18,7 @@ export class Follower extends QuorumRole {
    * Whether the leader has answered a fetch of this node. Before that, this node does not know that the leader is alive, so it grants pre-votes to other
    * candidates (KIP-996).
    */
-  private hasFetched = false;
+  hasFetched = false;
   /** Whether the leader has failed to answer in time. An observer then also asks other nodes who leads. */
   isLeaderSilent = false;
   /** Whether the leader's port has refused within the last fetch timeout, so that an election is about to end. */
