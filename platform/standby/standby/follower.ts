@@ -361,7 +361,7 @@ export class Follower {
     const { source, state, target } = this.#parts;
     this.#continued.set(id, this.#storedCompleteMs(formerId, name));
     await moveNotices(this.#parts, formerId, (subject) => isAboutCopyOf(subject, name));
-    const older = isPurgedAfterUse(name, settings) ? null : await olderRecordsProblem(source, target, copy!, settings);
+    const older = await olderRecordsProblem(source, target, copy!, settings);
     if (older !== null) await state.raise(source.id, older);
     // A forced promotion must not complete a cut of the former history.
     if (state.tables.cut.has(source.id)) await state.write("cut", [[source.id, null]]);

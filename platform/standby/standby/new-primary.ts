@@ -13,7 +13,7 @@ import {
   settingOf,
   type TopicPartition,
 } from "../base/index.ts";
-import { wholeBatches } from "../copy/index.ts";
+import { isPurgedAfterUse, wholeBatches } from "../copy/index.ts";
 import { isRunning, type StoredState } from "../state/index.ts";
 import type { Followed } from "./follows.ts";
 
@@ -92,13 +92,16 @@ async function hasExpired(source: Cluster, record: PartitionOffset, settings: Co
   return batch !== undefined && source.clock.wallMs() - batch.maxTimestamp > retentionMs;
 }
 
-/** A restore can bring back records that the copy has deleted, and a log cannot grow at its start. */
+/**
+ * A restore or a forced switch can bring back records that the copy has deleted, and a log cannot grow at its start.
+ */
 export async function olderRecordsProblem(
   source: Cluster,
   target: Cluster,
   copy: ClusterTopic,
   settings: CopiedSettings | null,
 ): Promise<Problem | null> {
+  if (isPurgedAfterUse(copy.name, settings)) return null;
   const partitions = partitionsOf(copy);
   const [ofSource, ofCopy] = await Promise.all([
     source.allOffsets(partitions, "start"),

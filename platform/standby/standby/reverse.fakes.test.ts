@@ -117,6 +117,21 @@ test(
 );
 
 test(
+  "a reversal raises a notice for records that only the old cluster has deleted",
+  withFakes(async (fakes) => {
+    const { source, target } = fakes;
+    for (const name of ["trimmed", "trimmed-in-both", "whole"]) source.write(name, 3);
+    const back = await switched(fakes);
+    source.logOf("trimmed").start = 2;
+    for (const cluster of [source, target]) cluster.logOf("trimmed-in-both").start = 2;
+    await reverse(back, await planReversal(back), async () => {});
+    expect(back.state.noticesOf("west").map(({ text }) => text)).toEqual([
+      "The new primary has trimmed-0 from offset 0 on, but the standby has already deleted the records before offset 2.",
+    ]);
+  }),
+);
+
+test(
   "a reversal fails at open transactions and refusals",
   withFakes(async (fakes) => {
     const { source, timed } = fakes;

@@ -14,6 +14,7 @@ import { type Promotion, StateWriter, sharedEndAfter } from "../state/index.ts";
 import { deleteTopic, isDeleted, noteReversal, noteShape } from "./fail-back.ts";
 import { Follower, type FollowerParts } from "./follower.ts";
 import { followedIn, followsText, replacedBy } from "./follows.ts";
+import { olderRecordsProblem } from "./new-primary.ts";
 import { frozenEnds } from "./promote.ts";
 import { lastBatches } from "./standby-sink.ts";
 import { describedTopics } from "./topic-pairs.ts";
@@ -195,6 +196,7 @@ export async function reverse(
       name,
       follows: followsText({ phase: "cluster", clusterId: source.id, topicId: source.topics.get(name)?.id ?? "" }),
     }));
+  await noticeOlderRecords(parts, following);
   throwFirst(await setFollows(target, following));
   const kept = topics.filter(({ isRemoved }) => !isRemoved);
   await followAll(
@@ -202,6 +204,17 @@ export async function reverse(
     kept,
   );
   return topics;
+}
+
+/** A forced switch can lose a deletion of records, and the old cluster does not get those records back. */
+async function noticeOlderRecords(parts: FollowerParts, topics: readonly { name: string }[]): Promise<void> {
+  const { selection, source, state, target } = parts;
+  const names = new Set(topics.map(({ name }) => name));
+  for (const [{ name }, settings] of await describedTopics(source, selection)) {
+    if (!names.has(name)) continue;
+    const problem = await olderRecordsProblem(source, target, target.topics.get(name)!, settings);
+    if (problem !== null) await state.raise(source.id, problem);
+  }
 }
 
 /**

@@ -15,7 +15,7 @@ import {
 import { StateWriter } from "@blumfeld/standby/state";
 import type { ClusterProcess } from "../cluster/cluster-node.ts";
 import type { SimWorld } from "../world.ts";
-import { type Copiers, selection, topics } from "./copiers.ts";
+import { type Copiers, clicks, selection, topics } from "./copiers.ts";
 import { judgeInvoices } from "./invoices.ts";
 import { judgeBackup, restoreAs } from "./restores.ts";
 import { orders, payments, type Shop } from "./shop.ts";
@@ -220,9 +220,21 @@ export class Endings {
           );
       });
     });
+    await this.#deleteShortCopies();
     this.#copiers.startStandby("reversed", sites.west, sites.east);
     await sites.until(60_000, () => unequalOffsets(sites, topics));
     await requireEqual(sites, topics);
     return kept;
+  }
+
+  /** Follows the advice of the notices about records that only the old cluster has deleted. */
+  async #deleteShortCopies(): Promise<void> {
+    const east = await this.#sites.connect(this.#sites.east);
+    const { notices } = await new StateWriter(east).read();
+    const subjects = notices.owners.flatMap((owner) => notices.of(owner).map(({ subject }) => subject));
+    for (const topic of topics.filter((name) => subjects.includes(`older:${name}`))) {
+      must(topic === clicks, `a notice says that the old cluster has deleted records of ${topic}`);
+      await east.admin.deleteTopic(topic);
+    }
   }
 }
