@@ -125,6 +125,8 @@ test("a part is not open if the source has deleted it before its marker was copi
   expect(partsOf(39)).toEqual([[38, 0, undefined]]);
   expect(partsOf(40)).toEqual([]);
   expect(partsOf(40, [40, { marker: "commit" }])).toEqual([[38, 0, 40]]);
+  expect(partsOf(40, [40, { marker: "commit", producerEpoch: 1 }])).toEqual([[38, 0, 40]]);
+  expect(partsOf(50, [50, { marker: "commit", producerEpoch: 2 }])).toEqual([]);
   expect(partsOf(40, [40, {}])).toEqual([[38, 0, undefined]]);
   expect(partsOf(41, [41, { producerEpoch: 1 }], [42, { marker: "commit" }])).toEqual([[41, 1, 42]]);
 });

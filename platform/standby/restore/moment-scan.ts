@@ -116,6 +116,9 @@ export class MomentScan {
     if (!batch.isTransactional) return;
     const producerId = batchOriginalProducerId(batch.buffer, batch.position);
     if (this.#moment.exact && this.#moment.positionLogs?.has(name)) this.#offsetProducers.add(producerId);
+    const { maxTimestamp, producerEpoch: epoch } = batch;
+    // A marker may have the epoch after that of its transaction's records.
+    this.#forgetPurged(partition, producerId, marker === null ? epoch : epoch - 1);
     const part = partition.open.get(producerId);
     if (marker !== null) {
       partition.open.delete(producerId);
@@ -124,10 +127,7 @@ export class MomentScan {
       return;
     }
     if (batch.isControl || batch.recordCount === 0) return;
-    const { maxTimestamp, producerEpoch: epoch } = batch;
-    // No transaction spans two epochs, so the marker of a deleted part would have come before this batch.
-    const isContinued = part !== undefined && (part.epoch === epoch || !this.#isDeleted(part));
-    if (isContinued) {
+    if (part !== undefined) {
       partition.writtenEnds.set(producerId, batch.nextOffset);
       part.lastMs = Math.max(part.lastMs, maxTimestamp);
       return;
@@ -145,6 +145,17 @@ export class MomentScan {
       lastMs: maxTimestamp,
       commit: null,
     });
+  }
+
+  /**
+   * Forgets a producer's open part if the source has deleted it, and the producer has gone on to a later epoch. No
+   * transaction spans two epochs, so the part's marker was deleted too.
+   */
+  #forgetPurged({ open, writtenEnds }: ScannedPartition, producerId: number, laterEpoch: number): void {
+    const part = open.get(producerId);
+    if (part === undefined || part.epoch >= laterEpoch || !this.#isDeleted(part)) return;
+    open.delete(producerId);
+    writtenEnds.delete(producerId);
   }
 
   /**
