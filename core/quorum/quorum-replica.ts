@@ -153,8 +153,8 @@ export class QuorumReplica implements MetadataQuorum, ReplicatedLog {
    * remembers, and the node with its id may lead another history by now.
    */
   get isAcceptedByLeader(): boolean {
-    const { role } = this.core;
-    return role instanceof Follower && role.hasFetched;
+    const { failure, role } = this.core;
+    return failure === null && role instanceof Follower && role.hasFetched;
   }
 
   /** Every record before this offset has been passed to the listeners of the quorum. */
