@@ -55,6 +55,7 @@ test(
 `);
     expect((await state.read()).tables.promotion.get("a")).toEqual({
       sourceId: "east",
+      isComplete: true,
       sourceTopicId: "east1",
       topicId: "west1",
       atMs: startMs + 200,

@@ -262,10 +262,14 @@ async function finishPromotion(
       atMs: target.clock.wallMs(),
       ends: byPartition(ends),
       stableEnds: byPartition(stableEnds),
+      ...(isComplete && { isComplete }),
     };
     promotions.set(name, earlier ?? promotion);
   }
   await state.write("promotion", [...promotions]);
+  // These notices advise deleting the copy, which is about to become the primary.
+  for (const [name, { sourceId }] of promotions)
+    await state.withdraw(sourceId, (subject) => subject === `older:${name}`);
   await makeWritable(target, fenced, sourceEpochMax, ancestorsAfter(target, promotions, isComplete));
   await forgetPromoted(state, topics);
   return promotions;

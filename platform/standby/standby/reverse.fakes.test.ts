@@ -117,17 +117,22 @@ test(
 );
 
 test(
-  "a reversal raises a notice for records that only the old cluster has deleted",
+  "a notice names records that only the old cluster has deleted, until that cluster is the primary again",
   withFakes(async (fakes) => {
-    const { source, target } = fakes;
-    for (const name of ["trimmed", "trimmed-in-both", "whole"]) source.write(name, 3);
+    const { parts, source, target } = fakes;
+    for (const name of ["trimmed", "trimmed-in-both", "switched-by-plan", "whole"]) source.write(name, 3);
     const back = await switched(fakes);
-    source.logOf("trimmed").start = 2;
+    const { state } = await parts(source, target);
+    const promotion = (await state.read()).tables.promotion.get("switched-by-plan")!;
+    await state.write("promotion", [["switched-by-plan", { ...promotion, isComplete: true }]]);
+    for (const name of ["trimmed", "switched-by-plan"]) source.logOf(name).start = 2;
     for (const cluster of [source, target]) cluster.logOf("trimmed-in-both").start = 2;
     await reverse(back, await planReversal(back), async () => {});
     expect(back.state.noticesOf("west").map(({ text }) => text)).toEqual([
       "The new primary has trimmed-0 from offset 0 on, but the standby has already deleted the records before offset 2.",
     ]);
+    await promoteForced(source, back.state, await standbyTopics(source, allTopics));
+    expect(back.state.noticesOf("west").map(({ subject }) => subject)).not.toContain("older:trimmed");
   }),
 );
 

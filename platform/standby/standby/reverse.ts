@@ -209,7 +209,9 @@ export async function reverse(
 /** A forced switch can lose a deletion of records, and the old cluster does not get those records back. */
 async function noticeOlderRecords(parts: FollowerParts, topics: readonly { name: string }[]): Promise<void> {
   const { selection, source, state, target } = parts;
-  const names = new Set(topics.map(({ name }) => name));
+  const { promotion: promotions } = (await new StateWriter(source).read()).tables;
+  // After a planned switch, the starts differ only because each cluster applies retention at its own moments.
+  const names = new Set(topics.map(({ name }) => name).filter((name) => promotions.get(name)?.isComplete !== true));
   for (const [{ name }, settings] of await describedTopics(source, selection)) {
     if (!names.has(name)) continue;
     const problem = await olderRecordsProblem(source, target, target.topics.get(name)!, settings);

@@ -64,6 +64,8 @@ export interface Promotion {
   readonly ends: readonly number[];
   /** For each partition, where the first transaction began that the promotion has aborted. The same as its end if there was none. */
   readonly stableEnds: readonly number[];
+  /** Whether the switch was planned, so that nothing was lost. Releases before 0.6 do not store this. */
+  readonly isComplete?: true;
 }
 
 /** The offset up to which a promoted topic has the records of a partition of the old cluster, which ends at `old.offset`. */
