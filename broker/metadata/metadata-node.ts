@@ -483,7 +483,6 @@ export class MetadataNode implements MetadataSource, ClusterAccess {
 
   private async isCaughtUp(): Promise<boolean> {
     if (this.isActiveController) return true;
-    // The offsets of two histories cannot be compared.
     if (!this.quorum.isAcceptedByLeader) return false;
     const { peers, storage } = this.options;
     const address = this.leaderAddress();
