@@ -3,8 +3,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { systemHeap } from "@blumfeld/host/process";
 import { expect, test, vi } from "vitest";
+import { recordBytes, StateGauge } from "../operators/state/state-gauge.ts";
 import { SqlEngine } from "../session/engine.ts";
 import { type HeapUser, SharedHeap, threadHeap } from "./state-limit.ts";
+import { StateMemory } from "./state-memory.ts";
 
 /** A heap of 1,000 bytes, with jobs whose states have these sizes. */
 function heapWith(sizes: readonly number[], traits: readonly Pick<HeapUser, "isPassing" | "owner">[] = []) {
@@ -103,6 +105,19 @@ test("a large state that hardly grows, but keeps ever more alive, is stopped bef
   checkAll();
   grow(0, 11, 40);
   expect([stopped, bytes.other]).toEqual([[0], 400]);
+});
+
+test("a job whose records hold a hundred times their estimate is checked often enough to be stopped", () => {
+  const bytesMax = 100_000_000;
+  let recordCount = 0;
+  const usedBytes = (): number => recordCount * 20_000;
+  const heap = new SharedHeap({ bytesMax, usedBytes, oldBytes: usedBytes, collect() {} });
+  const gauge = new StateGauge({ count: () => recordCount, weigh: () => 200 - recordBytes });
+  const operators = [{ gauges: [gauge], recordsInMemory: 0 }] as never;
+  new StateMemory({ operators, heap, isPassing: false, isOnDisk: false, fail() {} }).watch();
+  expect(() => {
+    for (recordCount = 1; usedBytes() < 0.9 * bytesMax; recordCount++) gauge.onAdded({});
+  }).toThrow("is almost full");
 });
 
 test("a job with a wrong estimate is also stopped while another one ends", () => {

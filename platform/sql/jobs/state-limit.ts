@@ -35,9 +35,14 @@ const suspectShareMin = 0.005;
 const proofShare = 0.02;
 /** While a stopped job still has its memory, another one may grow by this share before it has to wait. */
 const unpausedShareMax = 0.01;
+/** The heap should gain no more than this share between two checks. It takes several of them to prove a suspect. */
+const uncheckedShareMax = 0.01;
 
 export class SharedHeap {
   readonly heap: Heap;
+  /** Whether the heap had gained so much before the last check that the next one must come sooner. */
+  isFillingFast = false;
+  #checkedBytes = 0;
   /** The running users, each with the size from which its growth counts. */
   readonly #users = new Map<HeapUser, number>();
   /** The users that were stopped, but still have their memory. */
@@ -99,7 +104,8 @@ export class SharedHeap {
   #examine(suspect: HeapUser): void {
     const { heap } = this;
     const share = this.#fullBytes === null ? fullShare : this.#fullBytes / heap.bytesMax + proofShare;
-    if (!this.#isAbove(share)) return;
+    // A full heap has no room for its young objects, so these count before they have grown old.
+    if (heap.usedBytes() <= share * heap.bytesMax) return;
     heap.collect();
     if (!this.#isAbove(fullShare)) return;
     if (this.#fullBytes !== null && this.#isAbove(share)) return this.#stop(suspect);
@@ -119,6 +125,9 @@ export class SharedHeap {
   }
 
   #observe(): void {
+    const usedBytes = this.heap.usedBytes();
+    this.isFillingFast = usedBytes - this.#checkedBytes > uncheckedShareMax * this.heap.bytesMax;
+    this.#checkedBytes = usedBytes;
     const isBelowWatched = !this.#isAbove(watchedShare);
     if (this.#wasBelowWatched && !isBelowWatched) this.#noteSizes();
     this.#wasBelowWatched = isBelowWatched;

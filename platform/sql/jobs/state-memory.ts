@@ -56,6 +56,7 @@ export class StateMemory implements HeapUser {
     const watcher = (): void => {
       this.#hasGrown = true;
       this.#options.heap.check(this);
+      if (this.#options.heap.isFillingFast) for (const gauge of this.#gauges) gauge.hurry();
       if (!this.isOnDisk && this.#bytes > this.#bytesMax) this.check();
       throwIfFailed();
     };

@@ -81,6 +81,12 @@ export class StateGauge<Entry = unknown> {
     if (this.#writesLeft <= 0) this.#checkChanged(record);
   }
 
+  /** Makes the watcher's next calls come sooner, because the records may hold more than their estimate. */
+  hurry(): void {
+    this.#writesPerCall = Math.ceil(this.#writesPerCall / 4);
+    this.#writesLeft = Math.min(this.#writesLeft, this.#writesPerCall);
+  }
+
   /** Weighs the samples again, because records grow and go. */
   measure(): void {
     const { isGone } = this.#options;
