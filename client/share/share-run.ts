@@ -1,6 +1,6 @@
 // `run` of a share consumer: handlers, retries and dead letters, with the same meaning as for a consumer in a group.
 // Share groups keep no order, so a message whose handler takes long or that waits for a retry delays no other.
-import { type Logger, mebibyte } from "@blumfeld/core/base";
+import { type Logger, mebibyte, rareBranch } from "@blumfeld/core/base";
 import type { ClientFacts } from "../base/client-facts.ts";
 import { clientError } from "../base/errors.ts";
 import {
@@ -218,7 +218,10 @@ export class ShareRunner extends HandlerRun<ShareCall> {
     } catch (error) {
       this.fail(error);
     }
-    if (this.#isOpen(message)) this.#jobs.giveBack([message]);
+    if (this.#isOpen(message)) {
+      rareBranch("sim-queue", "the end of a run interrupts a job");
+      this.#jobs.giveBack([message]);
+    }
     // Apache Kafka also counts a delivery that the end of the run has interrupted.
     if (this.#jobs.isHeld(message) && this.#isLastDelivery(message)) await this.#keepLast(message);
     this.#released.delete(message);
@@ -234,6 +237,7 @@ export class ShareRunner extends HandlerRun<ShareCall> {
 
   /** Writes a job to the dead-letter topic, because the broker would give it up after this delivery. */
   async #setAside(message: ShareMessage, count: number, reason: string): Promise<void> {
+    rareBranch("sim-queue", "a job goes to the dead-letter topic in its last delivery");
     const error = new Error(`the job was delivered ${count} times, and ${reason}`);
     do {
       const fate = await this.#failed!.setAside(message, error, count);
@@ -262,6 +266,7 @@ export class ShareRunner extends HandlerRun<ShareCall> {
 
   /** If the process crashes during this call, no other job is repeated or suspected for that. */
   async #callAlone(message: ShareMessage, calls: number): Promise<number | null> {
+    rareBranch("sim-queue", "a suspect job waits until it can run alone");
     this.#isIsolating = true;
     try {
       await this.waitForHandlers(() => this.running.length === 0 || this.isStopping);

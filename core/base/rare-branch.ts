@@ -11,6 +11,7 @@ export type RareBranchCheck =
   | "sim-lake"
   | "sim-connect"
   | "sim-client"
+  | "sim-queue"
   | "schedules";
 
 let observer: ((check: RareBranchCheck, description: string) => void) | null = null;
