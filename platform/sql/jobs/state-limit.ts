@@ -35,7 +35,7 @@ const suspectShareMin = 0.005;
 const proofShare = 0.02;
 /** While a stopped job still has its memory, another one may grow by this share before it has to wait. */
 const unpausedShareMax = 0.01;
-/** The heap should gain no more than this share between two checks. It takes several of them to prove a suspect. */
+/** The heap should gain at most this share between two checks, because a suspect is stopped only after several checks. */
 const uncheckedShareMax = 0.01;
 
 export class SharedHeap {

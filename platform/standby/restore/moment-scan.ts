@@ -117,7 +117,7 @@ export class MomentScan {
     const producerId = batchOriginalProducerId(batch.buffer, batch.position);
     if (this.#moment.exact && this.#moment.positionLogs?.has(name)) this.#offsetProducers.add(producerId);
     const { maxTimestamp, producerEpoch: epoch } = batch;
-    // A marker may have the epoch after that of its transaction's records.
+    // With transactions v2, a marker's producer epoch is one higher than that of its transaction's records.
     this.#forgetPurged(partition, producerId, marker === null ? epoch : epoch - 1);
     const part = partition.open.get(producerId);
     if (marker !== null) {
