@@ -150,6 +150,18 @@ test("two readings at one position are two truncates, and late rows of the first
   expect(await lab.table()).toBe("2,two 4,two");
 });
 
+test("a reading's truncate that comes after a restart does not silently remove the reading's earlier rows", async () => {
+  const lab = new ChangeLab(2);
+  lab.change("r", { id: 1, note: "read" }, { lsn: 5, reading: "one" });
+  await lab.table();
+  lab.change("t", null, { lsn: 5, partition: 1, reading: "one" });
+  expect([await lab.table(), lab.said]).toEqual(["1,read", [expect.stringMatching(/has stopped/)]]);
+  lab.change("u", { id: 2, note: "later" }, { lsn: 6 });
+  lab.change("t", null, { lsn: 7, reading: "two" });
+  lab.change("r", { id: 2, note: "later" }, { lsn: 7, reading: "two" });
+  expect([await lab.table(), lab.said]).toEqual(["2,later", []]);
+});
+
 test("the lower positions of a database that was restored are not taken for old ones", async () => {
   const lab = new ChangeLab(2);
   lab.change("t", null, { lsn: 500 });

@@ -253,9 +253,11 @@ export class ChangeOrder {
     const forgotten = this.#forgottenUpTo;
     if (forgotten === null || forgotten.timeUs < resyncStart.timeUs) return false;
     const order = orderOf(forgotten, resyncStart);
-    const isAfterStart = order !== null && order > 0;
-    const isRowOfResync = order === 0 && forgotten.isSnapshot;
-    return isAfterStart || isRowOfResync;
+    if (order !== 0) return order !== null && order > 0;
+    // A resync's rows have the position and the time of its truncate. So what the table has met there is a part of this
+    // resync, unless the last one began there too.
+    const isOfLastResync = this.#lastTruncate !== null && positionText(this.#lastTruncate) === positionText(forgotten);
+    return forgotten.isSnapshot || !isOfLastResync;
   }
 
   /**
