@@ -23,7 +23,8 @@ export const jdbcStatements = [
   `CREATE TEMPORARY VIEW samples AS SELECT * FROM (VALUES ${rows}) AS t (id, name, n, price, paid, big)`,
   "DESCRIBE samples",
   "SHOW VIEWS",
-  `SELECT *, ${values.join(", ")} FROM samples`,
+  // Flink runs these rows as a union, whose order varies, so each statement selects one.
+  ...[1, 2].map((id) => `SELECT *, ${values.join(", ")} FROM samples WHERE id = ${id}`),
   "SELECT id FROM samples WHERE id > 5",
 ];
 
