@@ -30,6 +30,8 @@ import { loadShard } from "./shard-loader.ts";
 
 /** How many due timers of one coordinator partition are handled before the event loop can do other work. */
 const dueTimersPerTurnMax = 500;
+/** A timer that matches topics against a regular expression can take tens of milliseconds, so the count alone does not bound a turn. */
+const timerTurnMsMax = 10;
 /** How often a shard that could not be loaded looks whether its log has been repaired. */
 const reloadMs = 1000;
 const reloadMsMax = 30_000;
@@ -292,7 +294,10 @@ export class CoordinatorShards<S extends Shard<Entry, Timer>, Entry, Timer> impl
   private readonly onTime = (): void => {
     this.timer = null;
     this.timerDeadlineMs = Number.POSITIVE_INFINITY;
-    for (const { runtime } of [...this.running.values()]) runtime.onTime(dueTimersPerTurnMax);
+    const { clock } = this.parts;
+    const untilMs = clock.monotonicMs() + timerTurnMsMax;
+    const hasTime = (): boolean => clock.monotonicMs() < untilMs;
+    for (const { runtime } of [...this.running.values()]) runtime.onTime(dueTimersPerTurnMax, hasTime);
     for (const { runtime } of this.running.values()) {
       const deadlineMs = runtime.nextDeadlineMs();
       if (deadlineMs !== null) this.arm(deadlineMs);

@@ -266,6 +266,15 @@ describe("a shard's state", () => {
 });
 
 describe("timers", () => {
+  it("run one in each turn when there is no time left, and none is lost", () => {
+    const { runtime, shard, timers } = loaded(new ToyLog());
+    for (const key of ["a", "b", "c"]) timers.set(key, 0, key);
+    runtime.onTime(100, () => false);
+    expect([...shard.seen]).toEqual(["a"]);
+    runtime.onTime(100, () => true);
+    expect([...shard.seen]).toEqual(["a", "b", "c"]);
+  });
+
   it("are due in the order of their deadlines, as a sorted list of the same would have it", () => {
     const stepsArbitrary = fc.array(
       fc.oneof(

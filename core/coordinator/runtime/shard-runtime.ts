@@ -311,10 +311,14 @@ export class ShardRuntime<S extends Shard<Entry, Timer>, Entry, Timer> {
     return nextMs === Number.POSITIVE_INFINITY ? null : nextMs;
   }
 
-  /** Runs at most `countMax` due timers, so that many time-outs at once leave time for requests. */
-  onTime(countMax: number): void {
+  /**
+   * Runs at most `countMax` due timers, and after the first only while `hasTime`, so that many time-outs or slow ones leave time for requests. The first always
+   * runs, so that the slow timers of one partition cannot starve those of another.
+   */
+  onTime(countMax: number, hasTime: () => boolean = () => true): void {
     this.giveUpLateAnswers();
     for (let count = 0; count < countMax && this.state === "active"; count++) {
+      if (count > 0 && !hasTime()) return;
       const due = this.parts.timers.takeDue();
       if (due === null) return;
       this.write<void>(
