@@ -162,6 +162,19 @@ test("a reading's truncate that comes after a restart does not silently remove t
   expect([await lab.table(), lab.said]).toEqual(["2,later", []]);
 });
 
+test("a later change with an earlier time does not hide that a reading's rows came before its truncate", async () => {
+  const lab = new ChangeLab(2);
+  const stamp = (ts_ms: number) => Object.assign((lab.records.at(-1)!.value as { source: object }).source, { ts_ms });
+  lab.change("r", { id: 1, note: "read" }, { lsn: 5, reading: "one" });
+  stamp(10_400);
+  lab.change("u", { id: 2, note: "held" }, { lsn: 6 });
+  stamp(10_000);
+  await lab.table();
+  lab.change("t", null, { lsn: 5, partition: 1, reading: "one" });
+  stamp(10_400);
+  expect([await lab.table(), lab.said]).toEqual(["1,read 2,held", [expect.stringMatching(/has stopped/)]]);
+});
+
 test("the lower positions of a database that was restored are not taken for old ones", async () => {
   const lab = new ChangeLab(2);
   lab.change("t", null, { lsn: 500 });

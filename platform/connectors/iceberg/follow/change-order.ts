@@ -29,6 +29,8 @@ export interface OrderMarks {
   readonly readings?: readonly string[] | undefined;
   /** If the last truncate has begun a resync: the partitions that have delivered their copy of it. */
   readonly passed?: readonly number[] | undefined;
+  /** The id of a resync of which the table has met a record, but has not applied the truncate. */
+  readonly early?: string | undefined;
 }
 
 /** The last change that was applied to a key. */
@@ -71,6 +73,7 @@ export class ChangeOrder {
   #lastTruncate: LogPosition | null;
   #resyncIds: readonly string[];
   #partitionsPastTruncate: readonly number[] | undefined;
+  #earlyResyncId: string | undefined;
   /** By the identities of the keys. Every applied change that is later than `#forgottenUpTo` is in one of them. */
   #versions = new Map<string, Version>();
   #olderVersions = new Map<string, Version>();
@@ -83,12 +86,13 @@ export class ChangeOrder {
    * Restores the order from the marks that were committed with the table's offsets. The keys' last changes are not
    * stored, so all up to the latest position count as forgotten.
    */
-  constructor({ high = "", passed, readings = [], truncate = "" }: OrderMarks, partitionCount: number) {
+  constructor({ early, high = "", passed, readings = [], truncate = "" }: OrderMarks, partitionCount: number) {
     this.#partitionCount = partitionCount;
     this.#latestPosition = parsePosition(high);
     this.#lastTruncate = parsePosition(truncate);
     this.#resyncIds = readings;
     this.#partitionsPastTruncate = passed;
+    this.#earlyResyncId = early;
     this.#forgottenUpTo = this.#latestPosition;
     this.#olderVersionsUpTo = this.#latestPosition;
   }
@@ -100,6 +104,7 @@ export class ChangeOrder {
       truncate: this.#lastTruncate === null ? undefined : positionText(this.#lastTruncate),
       readings: this.#resyncIds.length === 0 ? undefined : this.#resyncIds,
       passed: this.#partitionsPastTruncate,
+      early: this.#earlyResyncId,
     };
   }
 
@@ -164,8 +169,10 @@ export class ChangeOrder {
     if (!this.isLate(position)) this.#latestPosition = position;
     if (this.hasOnePartition) return;
     if (!this.isRepeated(record, position)) this.#latestByPartition[record.original.partition] = position;
+    const resyncId = resyncIdOf(record);
+    if (resyncId !== null && !this.#resyncIds.includes(resyncId)) this.#earlyResyncId = resyncId;
     if (identity === null) return this.forgetKeys();
-    this.#versions.set(identity, { position, partition: record.original.partition, resyncId: resyncIdOf(record) });
+    this.#versions.set(identity, { position, partition: record.original.partition, resyncId });
     if (this.#versions.size >= versionsMax) this.#rotateVersions();
   }
 
@@ -231,7 +238,7 @@ export class ChangeOrder {
         .filter(([, version]) => version.partition !== record.original.partition && isKept(version))
         .map(([identity]) => identity);
     const mayLackKeys =
-      resyncId === null ? precedes(position, this.#forgottenUpTo) : this.#hasForgottenPartOf(position);
+      resyncId === null ? precedes(position, this.#forgottenUpTo) : this.#hasForgottenPartOf(resyncId, position);
     if (mayLackKeys) return null;
     const isResyncWithoutRows = resyncId !== null && !versions.some(([, version]) => version.resyncId === resyncId);
     if (isResyncWithoutRows) {
@@ -249,9 +256,12 @@ export class ChangeOrder {
    * for example in a restart of the task. The truncate would delete these rows and nothing would send them again, so
    * the resync cannot repair the table.
    */
-  #hasForgottenPartOf(resyncStart: LogPosition): boolean {
+  #hasForgottenPartOf(resyncId: string, resyncStart: LogPosition): boolean {
     const forgotten = this.#forgottenUpTo;
-    if (forgotten === null || forgotten.timeUs < resyncStart.timeUs) return false;
+    if (forgotten === null) return false;
+    // An earlier time suggests an old change of a restored database. But MySQL's changes have only whole seconds, so
+    // the time does not count once the table has met the resync.
+    if (forgotten.timeUs < resyncStart.timeUs && resyncId !== this.#earlyResyncId) return false;
     const order = orderOf(forgotten, resyncStart);
     if (order !== 0) return order !== null && order > 0;
     // A resync's rows have the position and the time of its truncate. So what the table has met there is a part of this
@@ -270,6 +280,7 @@ export class ChangeOrder {
     this.#lastTruncate = position;
     this.#partitionsPastTruncate = resyncId === null ? undefined : [record.original.partition];
     if (resyncId !== null) this.#resyncIds = [...new Set([resyncId, ...this.#resyncIds])].slice(0, resyncIdsMax);
+    if (resyncId === this.#earlyResyncId) this.#earlyResyncId = undefined;
     if (hasKeptRows) return;
     this.#latestPosition = position;
     this.forgetKeys();
