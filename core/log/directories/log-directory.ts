@@ -127,7 +127,10 @@ export class LogDirectory {
     if (this.isOffline) return;
     // Recovery does not read the segments below the recovery points, so their transaction indexes must be listed.
     const inventory = inventoryOf(logs, null);
-    if (inventory.logs.some(([, { aborted }]) => aborted !== undefined))
+    const hasAborted = inventory.logs.some(([, { aborted }]) => aborted !== undefined);
+    // The sizes from before a truncation would make a power failure look like damage.
+    const isOutdated = logs.some((log) => log.forCleaner.isRecoveryPointLowered);
+    if (hasAborted || (isOutdated && this.isNeeded(directoryFile.inventory, inventory.logs)))
       this.writeFile(directoryFile.inventory, encodeSealed(inventory));
     for (const checkpoint of [recoveryPoints(logs), logStartOffsets(logs), highWatermarks(logs)])
       this.writeCheckpoint(checkpoint);
@@ -137,11 +140,11 @@ export class LogDirectory {
    * Writes the recovery points and high watermarks. Unlike `writeCheckpoints`, it waits for the device on the thread pool, so it does not block the event loop.
    */
   async writeCheckpointsAsync(logs: readonly PartitionLog[]): Promise<void> {
+    // After a crash, only a recovery point that is still too high shows that the inventory may be from before a truncation.
+    if (logs.some((log) => log.forCleaner.isRecoveryPointLowered)) await this.writeInventoryAsync(logs);
     const checkpoints = [recoveryPoints(logs), highWatermarks(logs)];
     for (const checkpoint of checkpoints) await this.writeCheckpointAsync(checkpoint);
-    const inventory = inventoryOf(logs, null);
-    if (this.isNeeded(directoryFile.inventory, inventory.logs))
-      await this.writeFileAsync(directoryFile.inventory, encodeSealed(inventory));
+    await this.writeInventoryAsync(logs);
   }
 
   /** Waits for earlier writes of this file instead of giving way to them, because DeleteRecords relies on its end. */
@@ -188,6 +191,12 @@ export class LogDirectory {
       this.logger.warn({ path: this.path, code: error.code }, "the lock file could not be removed");
     }
     this.lock = null;
+  }
+
+  private async writeInventoryAsync(logs: readonly PartitionLog[]): Promise<void> {
+    const inventory = inventoryOf(logs, null);
+    if (this.isNeeded(directoryFile.inventory, inventory.logs))
+      await this.writeFileAsync(directoryFile.inventory, encodeSealed(inventory));
   }
 
   /** One of Blumfeld's own files is not created before it has entries. */

@@ -209,6 +209,19 @@ async function kill(replica: TestReplica, meanwhile: () => void = () => {}): Pro
   await replica.start();
 }
 
+test("the sizes from before a truncation do not turn a power failure into damage", async () => {
+  const replica = await TestReplica.filled();
+  replica.log.flush();
+  await replica.manager.checkpointTick();
+  replica.log.truncateTo(10 as Offset);
+  for (let count = 0; count < 3; count++) replica.append();
+  replica.log.roll();
+  replica.append();
+  await replica.manager.highWatermarkTick();
+  await kill(replica, () => replica.disk.open(fileOf(8), "append").truncate(2 * pairBytes));
+  expect([replica.log.logEndOffset, replica.ranges]).toEqual([12, []]);
+});
+
 test.each([0, 3, 5])("a last batch whose offset has risen in bit %i is not believed", async (bit) => {
   for (const tornBytes of [0, 30]) {
     const replica = await TestReplica.filled();
