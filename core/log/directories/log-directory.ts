@@ -140,11 +140,11 @@ export class LogDirectory {
    * Writes the recovery points and high watermarks. Unlike `writeCheckpoints`, it waits for the device on the thread pool, so it does not block the event loop.
    */
   async writeCheckpointsAsync(logs: readonly PartitionLog[]): Promise<void> {
-    // After a crash, only a recovery point that is still too high shows that the inventory may be from before a truncation.
-    if (logs.some((log) => log.forCleaner.isRecoveryPointLowered)) await this.writeInventoryAsync(logs);
     const checkpoints = [recoveryPoints(logs), highWatermarks(logs)];
     for (const checkpoint of checkpoints) await this.writeCheckpointAsync(checkpoint);
-    await this.writeInventoryAsync(logs);
+    const inventory = inventoryOf(logs, null);
+    if (this.isNeeded(directoryFile.inventory, inventory.logs))
+      await this.writeFileAsync(directoryFile.inventory, encodeSealed(inventory));
   }
 
   /** Waits for earlier writes of this file instead of giving way to them, because DeleteRecords relies on its end. */
@@ -191,12 +191,6 @@ export class LogDirectory {
       this.logger.warn({ path: this.path, code: error.code }, "the lock file could not be removed");
     }
     this.lock = null;
-  }
-
-  private async writeInventoryAsync(logs: readonly PartitionLog[]): Promise<void> {
-    const inventory = inventoryOf(logs, null);
-    if (this.isNeeded(directoryFile.inventory, inventory.logs))
-      await this.writeFileAsync(directoryFile.inventory, encodeSealed(inventory));
   }
 
   /** One of Blumfeld's own files is not created before it has entries. */

@@ -259,11 +259,12 @@ export class ChangeOrder {
   #hasForgottenPartOf(resyncId: string, resyncStart: LogPosition): boolean {
     const forgotten = this.#forgottenUpTo;
     if (forgotten === null) return false;
-    // An earlier time suggests an old change of a restored database. But MySQL's changes have only whole seconds, so
-    // the time does not count once the table has met the resync.
-    if (forgotten.timeUs < resyncStart.timeUs && resyncId !== this.#earlyResyncId) return false;
     const order = orderOf(forgotten, resyncStart);
-    if (order !== 0) return order !== null && order > 0;
+    const isAfterStart = order !== null && order > 0;
+    // An earlier time suggests an old change of a restored database. But MySQL's changes have only whole seconds, so
+    // the time of a later change does not count once the table has met the resync.
+    if (forgotten.timeUs < resyncStart.timeUs) return isAfterStart && resyncId === this.#earlyResyncId;
+    if (order !== 0) return isAfterStart;
     // A resync's rows have the position and the time of its truncate. So what the table has met there is a part of this
     // resync, unless the last one began there too.
     const isOfLastResync = this.#lastTruncate !== null && positionText(this.#lastTruncate) === positionText(forgotten);
