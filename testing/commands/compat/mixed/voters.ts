@@ -1,9 +1,12 @@
 // Changes the voters of a mixed cluster with Kafka's own tools (KIP-853), whichever kind of node leads the quorum.
 import type { Admin } from "@blumfeld/client";
+import { ApiKey } from "@blumfeld/core/protocol";
+import { WireConnection } from "../../../support/wire/connection.ts";
 import { runKafkaTool } from "../runner/kafka.ts";
 import type { MixedNodes } from "./nodes.ts";
 
 const toolTriesMax = 5;
+const answerMsMax = 30_000;
 const tools = "org.apache.kafka.tools.";
 
 export class VoterTools {
@@ -49,6 +52,23 @@ export class VoterTools {
       } catch (error) {
         if (tries === toolTriesMax) throw error;
       }
+      await this.#redirectKafkaBrokers();
+    }
+  }
+
+  /**
+   * A broker of Apache Kafka forwards to the same controller until that one responds with NOT_CONTROLLER. A former
+   * leader of Apache Kafka refuses changes of the voters with another error, so such a broker never finds the new
+   * leader by these requests. It does by a request for a topic, which is only validated here.
+   */
+  async #redirectKafkaBrokers(): Promise<void> {
+    const topics = [{ name: "never-created", numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }];
+    for (const { make, ports, service } of this.#nodes.brokers) {
+      if (make !== "kafka" || service === null) continue;
+      const connection = await WireConnection.open(ports.plain);
+      await connection
+        .ask(ApiKey.CreateTopics, 7, { topics, timeoutMs: answerMsMax, validateOnly: true }, answerMsMax)
+        .finally(() => connection.destroy());
     }
   }
 }
