@@ -111,9 +111,24 @@ const largeGroups = (jobs: readonly Job[]): Stored => ({
 
 export const groupsInFolders = largeGroups([...runningJobs, ...savedJobs]);
 
+/** A gateway that has met an error runs its jobs from its disk alone, and tries the cluster again a minute later. */
+async function untilCopied(site: Site, ids: readonly string[]): Promise<void> {
+  await site.until("the release has copied a checkpoint of each job to the cluster", async () => {
+    const values = new Map((await site.recordsOf("_sql_jobs")).map(({ key, value }) => [key, value]));
+    return ids.every((id) => JSON.parse(values.get(`job/default/${id}`) ?? "{}").chain);
+  });
+}
+
+const runningGroups = largeGroups(runningJobs);
+
 /** The gateway loses its folder, so all jobs of the site have to come from `_sql_jobs` and `_sql_checkpoints`. */
 export const groupsInTopics: Stored = {
-  ...largeGroups(runningJobs),
+  ...runningGroups,
+  async fill(site) {
+    const ids = await runningGroups.fill(site);
+    await untilCopied(site, ids);
+    return ids;
+  },
   prepare: deleteFolder,
   async damage(site) {
     await site.admin.deleteTopic("_sql_checkpoints");
