@@ -104,6 +104,8 @@ export class TestQuorum {
   /** False: the requests lose their lineages, as between earlier releases. */
   hasLineages = true;
   onResponse: (bytes: Buffer) => void = () => {};
+  /** The hosts to which requests were sent. */
+  readonly dialledHosts = new Set<string>();
   private nowMs = 1_000;
   private readonly random = seededRandom(1);
   private readonly due = new Set<{ readonly atMs: number; readonly callback: () => void }>();
@@ -215,6 +217,7 @@ export class TestQuorum {
   }
 
   private readonly send: QuorumSend = async (to, key, init) => {
+    this.dialledHosts.add(to.host);
     await new Promise<void>((resolve) => this.timers.after(1, resolve));
     if (!(key in handlers)) return new Promise(() => {});
     const { problem, quorum } = this.nodes[to.id - 1]!;
