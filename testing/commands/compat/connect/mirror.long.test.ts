@@ -97,6 +97,7 @@ describe("mirrors between clusters", () => {
       { kind: "blumfeld", part: 0.9 },
     ] as const;
     for (const [turn, { kind, part }] of turns.entries()) {
+      const turnName = `turn ${turn} (${kind})`;
       await produce("orders", turn * 1000, 1000);
       await commitPart("orders", part);
       const mirror = await startMirrorMaker(kind, file, logFile);
@@ -105,13 +106,14 @@ describe("mirrors between clusters", () => {
         await vi.waitFor(async () => {
           expect(mirror.exitCode(), readFileSync(logFile, "utf8").slice(-2000)).toBeUndefined();
           // The mirrored topic must have the same records as the original one: none is missing or repeated, and the order is the same.
-          expect(await valuesOf(west.bootstrap, "east.orders")).toEqual(original);
+          expect(await valuesOf(west.bootstrap, "east.orders"), `records of ${turnName}`).toEqual(original);
         }, patience);
         const committed = await eastAdmin.listGroupOffsets(group);
         const client = { bootstrapServers: west.bootstrap };
         await vi.waitFor(async () => {
           const checkpoints = await translatedOffsets("east", group, { client });
-          expect(checkpoints.map(({ partition, upstream }) => ({ partition, offset: upstream }))).toEqual(
+          const upstreams = checkpoints.map(({ partition, upstream }) => ({ partition, offset: upstream }));
+          expect(upstreams, `checkpoints of ${turnName}: ${JSON.stringify(upstreams)}`).toEqual(
             committed.map(({ offset, partition }) => ({ partition, offset })),
           );
           // The original topic and its copy have the same offsets in this test. A translated offset may be lower than the original one, because the group then
@@ -121,7 +123,7 @@ describe("mirrors between clusters", () => {
             expect(downstream).toBeGreaterThan(0);
           }
           const offsets = checkpoints.map(({ downstream, partition, topic }) => [`${topic}-${partition}`, downstream]);
-          expect(await remoteGroup(west.bootstrap, "east", group)).toEqual({
+          expect(await remoteGroup(west.bootstrap, "east", group), `RemoteClusterUtils after ${turnName}`).toEqual({
             upstream: ["east"],
             offsets: Object.fromEntries(offsets),
           });
