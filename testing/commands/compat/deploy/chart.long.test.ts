@@ -143,11 +143,25 @@ describe("with TLS and logins", () => {
     ).not.toContain("job_name=");
   });
 
-  test("a rolling restart loses no acknowledged record", async () => {
+  test("a rolling restart loses no acknowledged record, and the nodes take their machine's new zone", async () => {
+    await machineShell("kubectl label node machine --overwrite topology.kubernetes.io/zone=zone-b");
     await expectNoLoss(
       (script) => client.shell(script),
       () => space.kubectl("rollout", "restart", `statefulset/${name}-broker`).then(() => space.rolledOut()),
     );
+    expect((await inside("blum cluster nodes")).match(/zone-\w/g)).toEqual(Array(4).fill("zone-b"));
+  });
+
+  // A pod that is deleted takes its exit code with it, so the signal is sent from within.
+  test("each service and a node end with the code 0 after SIGTERM", async () => {
+    for (const part of [...serviceNames, "broker"]) {
+      const pod = `${name}-${part}-0`;
+      const status = (): Manifest => space.find("pod", pod).status.containerStatuses[0];
+      const { restartCount } = status();
+      await space.shell(pod, "(sleep 1; kill 1) &> /dev/null &");
+      await until(() => expect(status().restartCount).toBeGreaterThan(restartCount));
+      expect(status().lastState.terminated.exitCode, pod).toBe(0);
+    }
   });
 });
 

@@ -2,6 +2,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { parseAllDocuments } from "yaml";
 import { projectDir } from "../runner/cache.ts";
 import { mustRun } from "../runner/process.ts";
 import { machineShell, until, volumeWith } from "./machine/inside.ts";
@@ -104,6 +105,7 @@ test("an installation's pods run with their accounts, priority, labels, digest a
       containers: [{ image: expect.stringContaining(`@${digest}`) }],
     });
   }
+  expect(await space.shell(`${name}-broker-0`, "id -u")).toBe("1000680000\n");
   const accounts = ["broker", "sql", "connect"].map(
     (part) => space.find("pod", `${name}-${part}-0`).spec.serviceAccountName,
   );
@@ -140,6 +142,9 @@ test("an upgrade from a chart without the managed values keeps pods and password
   const kept = () => ["auth", "ca"].map((part) => space.secret(`${name}-${part}`));
   const specsBefore = specs();
   const keptBefore = kept();
+  // Since release 0.5, a SQL gateway tells the others its name.
+  const gateway = specsBefore.find(({ serviceName }) => serviceName === `${name}-sql-pods`).template.spec.containers[0];
+  gateway.args.push(`--set=sql-gateway.advertised.host.name=$(POD_NAME).${name}-sql-pods.earlier.svc`);
 
   // The first has no defaults for the new values.
   await space.helm(chart, {}, "--reuse-values");
@@ -150,6 +155,9 @@ test("an upgrade from a chart without the managed values keeps pods and password
 
   // The count falls to 3 in the upgrade that creates the nodes' account, so the drain cannot have that account.
   await space.helm(chart, managedValues);
+  const hooks = parseAllDocuments(await machineShell("helm get hooks shop --namespace earlier"));
+  const accounts = hooks.map((hook) => hook.getIn(["spec", "template", "spec", "serviceAccountName"]));
+  expect(accounts).toEqual([undefined, `${name}-broker`]);
   expect(kept()).toEqual(keptBefore);
   for (const { spec } of space.list("statefulsets"))
     expect(spec.template.metadata.labels).toMatchObject({ "cost-center": "42" });
