@@ -1,6 +1,7 @@
 // Brings stores up to date with their changelog topics, before their task processes records.
-import type { Consumer, Message, MessageBatch, PartitionOffset, TopicPartitionInput } from "@blumfeld/client";
+import type { Admin, Consumer, Message, MessageBatch, PartitionOffset, TopicPartitionInput } from "@blumfeld/client";
 import { MalformedMessage } from "@blumfeld/core/base";
+import type { LogIdentity } from "@blumfeld/core/model";
 import { StreamsError } from "../errors.ts";
 import type { ChangelogRecord, TaskStore } from "../stores/context.ts";
 import type { SourceChangelog } from "../task/source-changelog.ts";
@@ -65,6 +66,23 @@ export async function boundsOf(
     return offset !== null && (offset > ends[index]!.offset || offset < begins[index]!.offset);
   });
   return { begins, ends, misfits };
+}
+
+/** Asks a broker for the ids of these topics, because a consumer may still remember topics that were replaced since. */
+export async function identitiesOf(
+  admin: Admin,
+  lookUp: Consumer,
+  topics: readonly string[],
+  signal: AbortSignal,
+): Promise<Map<string, LogIdentity>> {
+  const identities = new Map<string, LogIdentity>();
+  if (topics.length === 0) return identities;
+  for (const { ancestors, error, id, name } of await admin.describeTopics(topics, { signal })) {
+    // A broker may not know a new topic yet. The consumer waits for it, or throws the error.
+    if (error !== null) await lookUp.partitionsFor(name, { signal });
+    identities.set(name, (error === null ? null : lookUp.topicInfo(name)) ?? { id, ancestors });
+  }
+  return identities;
 }
 
 /**

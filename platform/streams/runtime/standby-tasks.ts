@@ -189,12 +189,13 @@ export class StandbyTasks {
   async #open(id: TaskId): Promise<void> {
     const { ends, states } = this.#options;
     let starts: ReturnType<typeof startOf>[] = [];
-    const task = await states.open(id, async ({ loggedStores }) => {
+    const update = async ({ loggedStores }: RunningTask) => {
       const stores = loggedStores.filter(isFollowed);
       const { begins, misfits } = await boundsOf(ends, stores, this.#stop.signal);
       if (misfits.length === 0) starts = stores.map((each, index) => startOf(each, begins[index]!));
       return misfits;
-    });
+    };
+    const task = await states.open(id, update, this.#stop.signal);
     this.#tasks.set(task.name, task);
     if (!this.#wanted.some((each) => taskName(each) === task.name)) this.follow(this.#wanted);
     for (const [index, store] of task.loggedStores.filter(isFollowed).entries()) {

@@ -1,5 +1,5 @@
 // The folder with an application's stores on disk: a folder for each task, and in it one for each store. Beside the stores is a file with the time at which
-// this instance last had the task's whole state.
+// this instance last had the task's whole state, and for each store one with the id of its changelog topic.
 
 import { type Disk, type DiskLock, housekeepingMs, isRenameRefused } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
@@ -12,6 +12,7 @@ import { StreamsMemory } from "./streams-memory.ts";
 const usedFile = "last-used";
 /** No store's name has an `@`. */
 const storesFile = "@stores";
+const changelogIdSuffix = "@changelog-id";
 /** The file `last-used` of a task is written again after this time at the earliest. */
 const markEveryMs = 60_000;
 const taskFolder = /^\d+_\d+$/;
@@ -95,6 +96,18 @@ export class StateDirectory {
       );
     this.#disk.makeDirectory(`${this.#path}/${taskId}`);
     this.#disk.writeFileAtomic(file, Buffer.from([...names.filter((name) => name !== other), store].join("\n")));
+  }
+
+  /** The id of the topic to which a store's changelog offset belongs. Empty if it is unknown, as in the folders of release 0.5. */
+  changelogIdOf(taskId: string, store: string): string {
+    const file = `${this.#path}/${taskId}/${store}${changelogIdSuffix}`;
+    return this.#disk.status(file) === null ? "" : this.#disk.readFile(file).toString();
+  }
+
+  /** Call this while the store is open, and has nothing that the topic with this id lacks. */
+  markChangelog(taskId: string, store: string, topicId: string): void {
+    if (topicId === this.changelogIdOf(taskId, store)) return;
+    this.#disk.writeFileAtomic(`${this.#path}/${taskId}/${store}${changelogIdSuffix}`, Buffer.from(topicId));
   }
 
   /** When this instance last had the whole state of a task, in milliseconds since 1970. Null: it has none on disk. */

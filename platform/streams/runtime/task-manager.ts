@@ -198,7 +198,7 @@ export class TaskManager {
       if (misfits.length === 0) await task.prepare(signal);
       return misfits;
     };
-    const task = await states.open(id, update, copy);
+    const task = await states.open(id, update, signal, copy);
     task.completeMs = beganMs;
     if (committed.size === 0 && task.loggedStores.some(({ store }) => (store.changelogOffset() ?? 0) > 0))
       this.#options.logger.warn(

@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Serde, string } from "@blumfeld/client";
+import { idOfCopy, type LogIdentity } from "@blumfeld/core/model";
 import { FileDisk } from "@blumfeld/host/disk";
 import { systemClock } from "@blumfeld/host/process";
 import { afterAll, expect, test } from "vitest";
@@ -33,6 +34,7 @@ function opened(
   store: StoreBuilder<StateStore>,
   directory: StateDirectory,
   retentionMs = Number.POSITIVE_INFINITY,
+  changelog: LogIdentity = { id: "original" },
 ): Promise<RunningTask> {
   const builder = new StreamsBuilder();
   const supplier = (): Processor<string | null, string> => ({ process: () => {} });
@@ -45,11 +47,12 @@ function opened(
     newTask: (id, isRebuilt) =>
       new RunningTask({ topology, part: part!, id, output, directory, isRebuilt, lagOf: () => 0, ...shared }),
     directory,
+    identitiesOf: async (topics) => new Map(topics.map((topic) => [topic, changelog])),
     retention: { shortestMs: async () => retentionMs } as unknown as TombstoneRetention,
     clock: systemClock,
     claims: noClaims,
   });
-  return states.open({ subtopology: "0", partition: 0 }, async () => []);
+  return states.open({ subtopology: "0", partition: 0 }, async () => [], new AbortController().signal);
 }
 
 test("the files of a store without a changelog are not read by a store of another kind, and not lost", async () => {
@@ -112,6 +115,38 @@ test("state is as old as its last confirmed commit, however late its task was cl
     expect(again.loggedStores[0]!.store.changelogOffset()).toBe(offset);
     await again.close();
   }
+  directory.close();
+});
+
+const copyOf = (id: string, ancestor: object): LogIdentity => ({
+  id: idOfCopy(id, "r".repeat(22)),
+  ancestors: [{ id, ends: null, ...ancestor }],
+});
+
+test.each([
+  ["the same topic", "original", { id: "original" }, 5],
+  ["a copy with all its changes", "original", copyOf("original", { ends: [5] }), 5],
+  ["a topic whose id was not noted", "", { id: "original" }, 5],
+  ["a topic that was created again", "original", { id: "another" }, null],
+  ["a copy that lacks its last change", "original", copyOf("original", { ends: [4] }), null],
+  ["a copy that has aborted its last change", "original", copyOf("original", { ends: [5], stableEnds: [4] }), null],
+])("a store whose changelog is %s", async (name, firstId, changelog, offset) => {
+  const directory = new StateDirectory(folder, name, new FileDisk());
+  const store = Stores.keyValueStoreBuilder({ name: "rows", ...text });
+  const open = (identity: LogIdentity) => opened(store, directory, Number.POSITIVE_INFINITY, identity);
+  const fill = async (task: RunningTask, nextOffset: number): Promise<void> => {
+    const record = { key: Buffer.from("k"), value: Buffer.from("v"), timestamp: 0, headers: [] };
+    task.loggedStores[0]!.store.restore([record], nextOffset);
+    task.task.commit(new Map([["rows", nextOffset]]));
+    await task.close();
+  };
+  await fill(await open({ id: firstId }), 5);
+  const second = await open(changelog);
+  expect(second.loggedStores[0]!.store.changelogOffset()).toBe(offset);
+  await fill(second, 9);
+  const third = await open(changelog);
+  expect(third.loggedStores[0]!.store.changelogOffset()).toBe(9);
+  await third.close();
   directory.close();
 });
 

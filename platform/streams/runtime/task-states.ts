@@ -1,6 +1,7 @@
 // Creates tasks with the state that this instance still has of them, and reads the rest of it from their changelogs.
 import type { TaskId } from "@blumfeld/client";
 import type { Clock } from "@blumfeld/core/base";
+import { divergenceOf, isAnotherLog, type LogIdentity } from "@blumfeld/core/model";
 import { StreamsError } from "../errors.ts";
 import type { LoggedStore } from "./restore.ts";
 import { type RunningTask, taskName } from "./running-task.ts";
@@ -11,6 +12,7 @@ import type { TombstoneRetention } from "./tombstone-retention.ts";
 export interface TaskStatesOptions {
   readonly newTask: (id: TaskId, isRebuilt: (store: string) => boolean) => RunningTask;
   readonly directory: StateDirectory;
+  readonly identitiesOf: (topics: readonly string[], signal: AbortSignal) => Promise<ReadonlyMap<string, LogIdentity>>;
   readonly retention: TombstoneRetention;
   readonly clock: Clock;
   readonly claims: TaskClaims;
@@ -30,10 +32,23 @@ export class TaskStates {
   }
 
   /** Opens a task. State that is too old, or that does not match its changelog, is deleted and read again. `opened`: the task, if it is open already. */
-  async open(id: TaskId, update: UpdateStores, opened: RunningTask | null = null): Promise<RunningTask> {
-    const { clock, directory } = this.#options;
+  async open(
+    id: TaskId,
+    update: UpdateStores,
+    signal: AbortSignal,
+    opened: RunningTask | null = null,
+  ): Promise<RunningTask> {
+    const { clock, directory, identitiesOf } = this.#options;
     let task = opened ?? (await this.#newTask(id, () => false));
     try {
+      const onDisk = task.loggedStores.filter(({ store }) => store.isPersistent);
+      const changelogs = await identitiesOf([...new Set(onDisk.map(({ topic }) => topic))], signal);
+      const outdated = onDisk.filter((each) => this.#isOfOtherHistory(task, each, changelogs.get(each.topic)!));
+      if (outdated.length > 0) {
+        await task.close();
+        task = await this.#newTask(id, (name) => outdated.some(({ store }) => store.name === name));
+      }
+      for (const { store, topic } of onDisk) directory.markChangelog(task.name, store.name, changelogs.get(topic)!.id);
       task.completeMs ??= directory.lastUsedMs(task.name);
       if (task.completeMs !== null && (await this.isTooOld(task, clock.wallMs() - task.completeMs))) {
         // Stores without a changelog keep their content, because it is nowhere else.
@@ -63,6 +78,17 @@ export class TaskStates {
       await task.close();
       throw error;
     }
+  }
+
+  /**
+   * Whether the store has changes that its changelog lacks. Its offset cannot show that once a topic that was created
+   * again, restored or switched back has grown past it.
+   */
+  #isOfOtherHistory(task: RunningTask, { partition, store }: LoggedStore, changelog: LogIdentity): boolean {
+    const offset = store.changelogOffset();
+    if (offset === null) return false;
+    const topicId = this.#options.directory.changelogIdOf(task.name, store.name);
+    return isAnotherLog(topicId, changelog) || divergenceOf({ topicId, partition, offset }, changelog) !== null;
   }
 
   /** Claims the task's files for this thread, and creates the task. The task gives the claim back when it is closed. */

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { string } from "@blumfeld/client";
 import { DiskError } from "@blumfeld/core/base";
+import { offsetCopiesTopic } from "@blumfeld/core/model";
 import { FileDisk } from "@blumfeld/host/disk";
 import { silentLogger } from "@blumfeld/host/logging";
 import { KafkaStreams, type KafkaStreamsOptions, StreamsBuilder, type Topology } from "@blumfeld/streams";
@@ -119,6 +120,25 @@ test("a store whose damage is found while the application runs is restored from 
   const warn = vi.fn();
   await run(["1", "2", "3"], { ...silentLogger, warn });
   expect(JSON.stringify(warn.mock.calls)).toContain("block 0 does not match its checksum");
+});
+
+test("a store is read again if its changelog was replaced, and has grown past the store's offset", {
+  timeout,
+}, async () => {
+  const topology = await counting("replaced");
+  let total = 0;
+  /** Returns the last count. */
+  const run = async (machine: string, keys: readonly string[]): Promise<string | undefined> => {
+    await using app = newApp(topology, "replaced", { ...exactlyOnce, stateDirectory: join(directory, machine) });
+    await app.start();
+    await cluster.producer().send(keys.map((key) => ({ topic: "replaced-in", key, value: "" })));
+    total += keys.length;
+    return (await countsOf("replaced", total)).at(-1);
+  };
+  expect(await run("first", ["tea", "tea", "tea"])).toBe("3");
+  await cluster.admin().deleteTopics(["replaced-counts-changelog", offsetCopiesTopic("replaced")]);
+  expect(await run("second", ["tea", ...Array<string>(9).fill("milk")])).toBe("9");
+  expect(await run("first", ["tea"])).toBe("2");
 });
 
 test("a full disk stops the application, and the next start goes on with the committed counts", {

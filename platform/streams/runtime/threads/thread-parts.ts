@@ -24,6 +24,7 @@ import { clientOptionsOf, type KafkaStreamsOptions, type ResolvedOptions, resolv
 import { OutputTables, outputTables } from "../output-tables.ts";
 import { ProcessedRecords } from "../processed-records.ts";
 import { RecordPreparation } from "../record-preparation.ts";
+import { identitiesOf } from "../restore.ts";
 import type { ResultTimes } from "../result-times.ts";
 import { RunningTask, taskName } from "../running-task.ts";
 import { StandbyTasks } from "../standby-tasks.ts";
@@ -213,6 +214,7 @@ export function threadParts(topology: Topology, streams: KafkaStreamsOptions, pl
         onClosed: () => claims.release(taskName(id)),
       }),
     directory,
+    identitiesOf: (topics, signal) => identitiesOf(admin, ends, topics, signal),
     retention,
     clock,
     claims,
