@@ -1,7 +1,7 @@
 // Standby tasks: copies of the state of tasks that other instances run. They follow the changelogs, so that this instance can take over such a task
 // immediately.
 
-import type { Consumer, MessageBatch, TaskId } from "@blumfeld/client";
+import type { Consumer, MessageBatch, TaskId, TopicPartitionInput } from "@blumfeld/client";
 import { type Clock, type Logger, sleep, sum } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
 import { applyBatch, boundsOf, type LoggedStore, placeOf, startOf } from "./restore.ts";
@@ -82,6 +82,21 @@ export class StandbyTasks {
       }
     });
     await Promise.all(looks);
+  }
+
+  /**
+   * For the reader's options `onGap` and `onCopy`. The copy is opened again, which compares it with the topic that is
+   * now its changelog. It takes no batch of that topic before.
+   */
+  async onChangelogChanged(changelog: TopicPartitionInput): Promise<void> {
+    // The reader's assignment must not change while it calls a listener.
+    await Promise.resolve();
+    const followed = this.#stores.get(placeOf(changelog));
+    if (followed === undefined) return;
+    await this.#close([this.#tasks.get(followed.taskId)!]).then(
+      () => this.#next(),
+      (error: unknown) => this.#tryAgain(error, followed.taskId),
+    );
   }
 
   /** Closes all copies until the next call of `follow`. */

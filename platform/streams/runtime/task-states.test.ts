@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { type Serde, string } from "@blumfeld/client";
 import { idOfCopy, type LogIdentity } from "@blumfeld/core/model";
 import { FileDisk } from "@blumfeld/host/disk";
+import { silentLogger } from "@blumfeld/host/logging";
 import { systemClock } from "@blumfeld/host/process";
 import { afterAll, expect, test } from "vitest";
 import {
@@ -50,6 +51,7 @@ function opened(
     identitiesOf: async (topics) => new Map(topics.map((topic) => [topic, changelog])),
     retention: { shortestMs: async () => retentionMs } as unknown as TombstoneRetention,
     clock: systemClock,
+    logger: silentLogger,
     claims: noClaims,
   });
   return states.open({ subtopology: "0", partition: 0 }, async () => [], new AbortController().signal);

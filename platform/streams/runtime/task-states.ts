@@ -1,6 +1,6 @@
 // Creates tasks with the state that this instance still has of them, and reads the rest of it from their changelogs.
 import type { TaskId } from "@blumfeld/client";
-import type { Clock } from "@blumfeld/core/base";
+import type { Clock, Logger } from "@blumfeld/core/base";
 import { divergenceOf, isAnotherLog, type LogIdentity } from "@blumfeld/core/model";
 import { StreamsError } from "../errors.ts";
 import type { LoggedStore } from "./restore.ts";
@@ -15,6 +15,7 @@ export interface TaskStatesOptions {
   readonly identitiesOf: (topics: readonly string[], signal: AbortSignal) => Promise<ReadonlyMap<string, LogIdentity>>;
   readonly retention: TombstoneRetention;
   readonly clock: Clock;
+  readonly logger: Logger;
   readonly claims: TaskClaims;
 }
 
@@ -38,13 +39,17 @@ export class TaskStates {
     signal: AbortSignal,
     opened: RunningTask | null = null,
   ): Promise<RunningTask> {
-    const { clock, directory, identitiesOf } = this.#options;
+    const { clock, directory, identitiesOf, logger } = this.#options;
     let task = opened ?? (await this.#newTask(id, () => false));
     try {
       const onDisk = task.loggedStores.filter(({ store }) => store.isPersistent);
       const changelogs = await identitiesOf([...new Set(onDisk.map(({ topic }) => topic))], signal);
       const outdated = onDisk.filter((each) => this.#isOfOtherHistory(task, each, changelogs.get(each.topic)!));
       if (outdated.length > 0) {
+        logger.warn(
+          { task: task.name, changelogs: outdated.map(({ topic }) => topic) },
+          "these changelogs were created again or lack changes that the task's stores have, so the stores are restored anew",
+        );
         await task.close();
         task = await this.#newTask(id, (name) => outdated.some(({ store }) => store.name === name));
       }

@@ -114,6 +114,28 @@ test("a standby task has the state when its instance takes over", async () => {
   await instances[1 - active]!.close();
 });
 
+test("a standby task keeps nothing of a changelog that was created again", { timeout }, async () => {
+  await world.createTopics({ renewed: 1, renewals: 1 });
+  const replicas = { name: "streams.num.standby.replicas", operation: "set", value: "1" } as const;
+  await world.admin.alterConfigs([{ type: "group", name: "renewed", changes: [replicas] }]);
+  const topology = counting("renewed", "renewals");
+  await using producer = new Producer({ bootstrapServers: world.bootstrapServers });
+  await using first = world.newApp(topology, { applicationId: "renewed" }, "renewed-1");
+  await using second = world.newApp(topology, { applicationId: "renewed" }, "renewed-2");
+  await first.start();
+  await until(() => first.state === "running");
+  await second.start();
+  const copiedKeys = () =>
+    second
+      .stores("counts", { includesStandby: true })
+      .flatMap((store) => [...(store as KeyValueStore<string, unknown>).all()].map(({ key }) => key));
+  await producer.send({ topic: "renewed", key: "old", value: "" });
+  await expect.poll(copiedKeys, { timeout: timeout / 3 }).toEqual(["old"]);
+  await world.admin.deleteTopic("renewed-counts-changelog");
+  await producer.send({ topic: "renewed", key: "new", value: "" });
+  await expect.poll(copiedKeys, { timeout: timeout / 3 }).toEqual(["new"]);
+});
+
 test("partitions that are added to a topic are read by the running tasks", async () => {
   await world.createTopics({ wide: 2, narrow: 1, merged: 1 });
   const builder = new StreamsBuilder();

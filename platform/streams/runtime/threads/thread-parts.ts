@@ -125,17 +125,23 @@ export function threadParts(topology: Topology, streams: KafkaStreamsOptions, pl
     clock,
     logger,
   });
-  const newConsumer = (kind: Parameters<typeof consumerSettings>[1], onCopy?: ConsumerOptions["onCopy"]) => {
+  const newConsumer = (
+    kind: Parameters<typeof consumerSettings>[1],
+    listeners: Pick<ConsumerOptions, "onCopy" | "onGap"> = {},
+  ) => {
     const own = { pollRecordsMax: 1000, partitionBytesMax, ...consumerSettings(streams, kind) };
     // The consumer keeps only one fetch response per partition in advance, and not two, because bytes that wait long are freed late.
     own.partitionBufferBytes ??= own.partitionBytesMax;
     // `LostInput` moves the consumer of the inputs, so that no record is skipped unnoticed.
     const autoOffsetReset = kind === "mainConsumer" ? "none" : "earliest";
-    return new Consumer({ ...client, ...own, autoOffsetReset, onCopy });
+    return new Consumer({ ...client, ...own, autoOffsetReset, ...listeners });
   };
-  const consumer = newConsumer("mainConsumer", (copied) => copies.onCopy(copied));
+  const consumer = newConsumer("mainConsumer", { onCopy: (copied) => copies.onCopy(copied) });
   const reader = newConsumer("restoreConsumer");
-  const standbyReader = newConsumer("restoreConsumer");
+  const standbyReader = newConsumer("restoreConsumer", {
+    onCopy: (changelog) => void standbys.onChangelogChanged(changelog),
+    onGap: (changelog) => void standbys.onChangelogChanged(changelog),
+  });
   const ends = new Consumer({ ...client, ...consumerSettings(streams, "restoreConsumer"), isolationLevel: undefined });
   const unwritten = new UnwrittenRecords(streams, logger);
   const onNoPartition = (record: SentRecord) => unwritten.onNoPartition(record);
@@ -217,6 +223,7 @@ export function threadParts(topology: Topology, streams: KafkaStreamsOptions, pl
     identitiesOf: (topics, signal) => identitiesOf(admin, ends, topics, signal),
     retention,
     clock,
+    logger,
     claims,
   });
   const standbys = new StandbyTasks({ states, reader: standbyReader, ends, clock, logger, tell });
