@@ -8,6 +8,8 @@ x-common: &common
   pull_policy: never
   restart: unless-stopped
   stop_grace_period: 60s
+  # The image checks every 10 s, which adds up with twelve containers.
+  healthcheck: { interval: 20s }
 
 x-brokers: &brokers kafka-1:19092,kafka-2:19092,kafka-3:19092
 
