@@ -42,7 +42,7 @@ test("without variables: no root, a health check, a clean stop, and data in the 
     expect(await new Container({ name: "idle", command }).ended()).toBe(1);
   await new Container({ name: "broker", volumes }).healthy();
   for (const command of [
-    ["topic", "list"],
+    ["topic", "list", "-b", "broker:9092"],
     ["kafka-topics", "--bootstrap-server", "broker:9092", "--list"],
     ["/opt/kafka/bin/kafka-topics.sh", "--bootstrap-server", "broker:9092", "--list"],
     ["bash", "-c", "kafka-broker-api-versions --bootstrap-server broker:9092 && kcat -L -b broker:9092"],

@@ -41,9 +41,11 @@ test("all units start in their sandbox with the settings beside them, survive a 
   await write();
   await machineShell("systemctl kill --signal KILL blumfeld");
   await until(expectRecords);
-  const results = await machineShell(
-    `systemctl stop 'blumfeld*'; systemctl show -P Result blumfeld ${units.join(" ")}`,
-  );
+  // As at a shutdown, one transaction stops all units. Only then does systemd stop the services before the node.
+  const all = ["blumfeld", ...units].map((unit) => `${unit}.service`).join(" ");
+  await machineShell(`systemd-run -q --wait -p "Conflicts=${all}" -p "After=${all}" true`);
+  expect(new Set((await machineShell(`systemctl show -P SubState ${all}`)).match(/\w+/g))).toEqual(new Set(["dead"]));
+  const results = await machineShell(`systemctl show -P Result ${all}`);
   expect(new Set(results.match(/\w+/g))).toEqual(new Set(["success"]));
 });
 

@@ -22,10 +22,16 @@ const socket = join("/proc", machinePid, "root", "run/docker.sock");
 /** Returns the address that the module gives its user. */
 async function start(words: readonly string[]): Promise<string> {
   const [command = "", ...args] = words;
-  const env = { DOCKER_HOST: `unix://${socket}`, HOME: volumeWith(), TESTCONTAINERS_RYUK_DISABLED: "true" };
-  const { output } = await run(command, args, {
-    env: { ...env, TESTCONTAINERS_CHECKS_DISABLE: "true", TESTCONTAINERS_CONNECTION_MODE: "docker_host" },
-  });
+  const env = {
+    DOCKER_HOST: `unix://${socket}`,
+    HOME: volumeWith(),
+    TESTCONTAINERS_RYUK_DISABLED: "true",
+    TESTCONTAINERS_CHECKS_DISABLE: "true",
+    TESTCONTAINERS_CONNECTION_MODE: "docker_host",
+    // If this test itself runs in a container, a module would take the bridge's address instead.
+    TESTCONTAINERS_HOST_OVERRIDE: "localhost",
+  };
+  const { output } = await run(command, args, { env });
   const address = /^BOOTSTRAP (.*)$/m.exec(output)?.[1];
   expect(address, output + (await machineShell("docker ps -aq | xargs -rn1 docker logs"))).toBeDefined();
   return String(address);
@@ -78,6 +84,7 @@ test("the module for Node adds a listener with TLS and a SCRAM user", async () =
     writeFileSync(file, `security.protocol=SASL_SSL\nsasl.mechanism=SCRAM-SHA-512\nsasl.jaas.config=${jaas}\n${trust}`);
     return run(join(projectDir, "bin/blum"), ["topic", "list", "-b", address, "--command-config", file]);
   };
-  expect(await listTopics("secret")).toMatchObject({ code: 0 });
+  const { code, output } = await listTopics("secret");
+  expect(code, output).toBe(0);
   expect(await listTopics("wrong")).toMatchObject({ code: 1, output: expect.stringMatching(/authentication|login/i) });
 });
