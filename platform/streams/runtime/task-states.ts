@@ -48,7 +48,7 @@ export class TaskStates {
       if (outdated.length > 0) {
         logger.warn(
           { task: task.name, changelogs: outdated.map(({ topic }) => topic) },
-          "these changelogs were created again or lack changes that the task's stores have, so the stores are restored anew",
+          "these changelogs were created again or lack changes that the task's stores have, so the stores are restored again",
         );
         await task.close();
         task = await this.#newTask(id, (name) => outdated.some(({ store }) => store.name === name));
