@@ -320,6 +320,8 @@ export interface SinkTransaction {
   open(): Promise<number | null>;
   /** Commits all rows that the job's sinks have prepared, together with the number of the checkpoint. */
   commit(checkpoint: number): Promise<void>;
+  /** True if `commit` has failed before it asked the system to commit, so that the rows can never count. Default: false. */
+  readonly isAbandoned?: boolean;
   /** For a system that may forget the number: describes the prepared rows, for `wasCommitted`. */
   receipt?(): string;
   /** Asked about an interrupted commit if `open` has found no number. Null: the checkpoint was stored without a receipt. */

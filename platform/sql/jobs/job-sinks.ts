@@ -115,7 +115,13 @@ export class JobSinks {
       await checkpoints.hold(checkpoint);
       await checkpoints.flush();
       assert(checkpoints.heldNumber() === checkpoint.number, "a transaction names the checkpoint that is held");
-      await this.#transaction.commit(checkpoint.number);
+      try {
+        await this.#transaction.commit(checkpoint.number);
+      } catch (error) {
+        // The next run might not find out any more that this transaction was aborted, and would report possible repeats.
+        if (this.#transaction.isAbandoned === true) await checkpoints.settle(false);
+        throw error;
+      }
       await checkpoints.settle(true);
       checkpoints.committedNumber = checkpoint.number;
     }

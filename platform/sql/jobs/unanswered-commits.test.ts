@@ -1,4 +1,4 @@
-// Tests a job that fails for good right after its first transaction was committed, before it has heard of that.
+// Tests jobs that fail in the commit of their first transaction: after it has taken effect, or before it was requested.
 
 import { MemoryDisk } from "@blumfeld/host/disk";
 import { expect, test } from "vitest";
@@ -12,8 +12,11 @@ const rowCount = 3;
 class Log {
   readonly rows: Row[] = [];
   #checkpoint: number | null = null;
-  #isAnswerLost = true;
+  /** How the next commit fails. */
+  failure: "the answer is lost" | "the transaction has expired" | null = "the answer is lost";
   isForgetful = false;
+  /** How often a job has had to ask about an interrupted commit. */
+  questionCount = 0;
 
   readonly connector: Connector = {
     name: "log",
@@ -34,15 +37,20 @@ class Log {
     sink: () => {
       const written: Row[] = [];
       const transaction: SinkTransaction = {
+        isAbandoned: this.failure === "the transaction has expired",
         open: async () => (this.isForgetful ? null : this.#checkpoint),
         receipt: () => String(written.at(-1)),
-        wasCommitted: async (receipt) => this.rows.map(String).includes(receipt!),
+        wasCommitted: async (receipt) => {
+          this.questionCount++;
+          return this.rows.map(String).includes(receipt!);
+        },
         commit: async (checkpoint) => {
+          const { failure } = this;
+          this.failure = null;
+          if (failure === "the transaction has expired") throw new Error(failure);
           this.rows.push(...written.splice(0));
           this.#checkpoint = checkpoint;
-          if (!this.#isAnswerLost) return;
-          this.#isAnswerLost = false;
-          throw new Error("the answer is lost");
+          if (failure !== null) throw new Error(failure);
         },
       };
       return {
@@ -77,6 +85,28 @@ test.each([false, true])("the job that continues repeats no rows (the number has
     await runner.execute(copy);
     await engine.jobs.all().at(-1)!.done;
     expect(log.rows).toEqual([[1], [2], [3]]);
+  } finally {
+    await runner.close();
+    await engine.close();
+  }
+});
+
+test("a job whose transaction was abandoned writes its rows again without doubting the outcome", async () => {
+  const log = new Log();
+  log.failure = "the transaction has expired";
+  const engine = new SqlEngine({ directory: "state", disk: new MemoryDisk() }, [log.connector]);
+  const runner = engine.openRunner(
+    new Map([
+      ["restart-strategy.type", "fixed-delay"],
+      ["restart-strategy.fixed-delay.delay", "1 ms"],
+    ]),
+  );
+  try {
+    for (const table of ["orders", "copies"])
+      await runner.execute(`CREATE TABLE ${table} (id INT) WITH ('connector' = 'log')`);
+    await runner.execute("INSERT INTO copies SELECT id FROM orders");
+    await engine.jobs.all().at(-1)!.done;
+    expect([log.rows, log.failure, log.questionCount]).toEqual([[[1], [2], [3]], null, 0]);
   } finally {
     await runner.close();
     await engine.close();

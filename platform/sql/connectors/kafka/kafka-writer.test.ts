@@ -1,5 +1,5 @@
 // Tests what a writer does about times from the future, and about commits whose number the cluster has forgotten.
-import { Admin, describeTable, originalTimestampHeader } from "@blumfeld/client";
+import { Admin, describeTable, originalTimestampHeader, Transaction } from "@blumfeld/client";
 import { systemTimers } from "@blumfeld/host/process";
 import { startCluster, type TestCluster } from "@blumfeld/testing/support/test-cluster.ts";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
@@ -44,6 +44,27 @@ test.each([
   if (topic === "recreated") await cluster.admin().deleteTopics([topic]);
   const { raise, writer } = await openWriter(topic);
   expect([await writer.wasCommitted(receipt), raise.mock.calls.length]).toEqual([wanted, noticeCount]);
+});
+
+test("a writer that was fenced before it stored the number knows that its transaction cannot commit", async () => {
+  const topic = "fenced";
+  const { writer } = await openWriter(topic);
+  writer.send({ topic, value: "a" });
+  await writer.flush();
+  await openWriter(topic);
+  await expect(writer.commit(1)).rejects.toThrow("another producer");
+  expect(writer.isAbandoned).toBe(true);
+});
+
+test("a writer whose request to commit fails leaves the outcome open", async () => {
+  const topic = "unanswered";
+  const { writer } = await openWriter(topic);
+  writer.send({ topic, value: "a" });
+  await writer.flush();
+  const commit = vi.spyOn(Transaction.prototype, "commit").mockRejectedValueOnce(new Error("the answer is lost"));
+  onTestFinished(() => commit.mockRestore());
+  await expect(writer.commit(1)).rejects.toThrow("the answer is lost");
+  expect(writer.isAbandoned).toBe(false);
 });
 
 test("a time that the topic would refuse is replaced with a notice, and the records keep their order", async () => {

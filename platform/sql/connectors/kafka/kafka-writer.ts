@@ -73,6 +73,7 @@ export class KafkaWriter implements SinkTransaction {
   #users = 0;
   /** The record of the open transaction that was acknowledged last. */
   #lastWritten: PartitionOffset | null = null;
+  #isAbandoned = false;
   readonly #times: RecordTimes;
 
   constructor(options: KafkaWriterOptions) {
@@ -128,6 +129,10 @@ export class KafkaWriter implements SinkTransaction {
 
   get isEmpty(): boolean {
     return this.#transaction === null && this.#records.length === 0;
+  }
+
+  get isAbandoned(): boolean {
+    return this.#isAbandoned;
   }
 
   receipt(): string {
@@ -208,10 +213,14 @@ export class KafkaWriter implements SinkTransaction {
     const { topic, transactionalId } = this.#options;
     const transaction = this.#openTransaction();
     const group = { groupId: transactionalId!, generation: -1, memberId: "", groupInstanceId: null };
-    await transaction.sendOffsets(
-      [{ topic, partition: 0, offset: checkpoint, metadata: checkpointCommitMetadata }],
-      group,
-    );
+    const number = { topic, partition: 0, offset: checkpoint, metadata: checkpointCommitMetadata };
+    try {
+      await transaction.sendOffsets([number], group);
+    } catch (error) {
+      this.#failure ??= error;
+      this.#isAbandoned = true;
+      throw error;
+    }
     await transaction.commit();
     this.#lastWritten = null;
     this.#transaction = null;
