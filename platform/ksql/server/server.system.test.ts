@@ -410,6 +410,14 @@ test("users see, read and change only what they may, and a query stops with its 
   await cluster.add("allow bob alter job:CTAS_*");
   await bob.execute(`PAUSE ${id}; RESUME ${id};`);
 
+  // Ana may use no transactional id, so her query is at least once. It would repeat what it has not committed when it fails.
+  const committedCount = async () =>
+    (await cluster.admin.listGroupOffsets(`_confluent-ksql-safe_query_${id}`)).reduce(
+      (sum, each) => sum + each.offset,
+      0,
+    );
+  // The input has two records, and the repartition topic has one.
+  await expect.poll(committedCount, patiently).toBe(3);
   await cluster.remove(reading);
   await expect.poll(async () => (await queriesOf(ana))[0]!.state, patiently).toBe("ERROR");
   await cluster.add(reading);
