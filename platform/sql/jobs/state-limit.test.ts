@@ -100,6 +100,15 @@ test("a job that holds much more than its estimate is stopped, and not a larger 
   expect(stopped).toEqual([1]);
 });
 
+test("a job with a wrong estimate is stopped by the second collection, although it leaves some garbage too", () => {
+  const { bytes, grow, stopped } = heapWith([0]);
+  for (let round = 0; round < 200 && stopped.length === 0; round++) {
+    bytes.garbage = 5;
+    grow(0, 1, 9);
+  }
+  expect([stopped, bytes.collections]).toEqual([[0], 2]);
+});
+
 test("a large state that hardly grows, but keeps ever more alive, is stopped before the heap overflows", () => {
   const { bytes, checkAll, grow, stopped } = heapWith([550, 7]);
   checkAll();

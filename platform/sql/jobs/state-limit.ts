@@ -31,7 +31,7 @@ const lastShare = 0.9;
 const causeShareMin = 0.05;
 /** A smaller state has not filled the heap, however wrong its estimate is. */
 const suspectShareMin = 0.005;
-/** A suspect is stopped if it still grows while a full heap gains this share. */
+/** A suspect is stopped if it still grows while a full heap gains this share, and at most half of that is garbage. */
 const proofShare = 0.02;
 /** While a stopped job still has its memory, another one may grow by this share before it has to wait. */
 const unpausedShareMax = 0.01;
@@ -108,7 +108,8 @@ export class SharedHeap {
     if (heap.usedBytes() <= share * heap.bytesMax) return;
     heap.collect();
     if (!this.#isAbove(fullShare)) return;
-    if (this.#fullBytes !== null && this.#isAbove(share)) return this.#stop(suspect);
+    // A part of the gain is always garbage. Each collection that decides nothing brings V8 closer to giving up.
+    if (this.#fullBytes !== null && this.#isAbove(share - proofShare / 2)) return this.#stop(suspect);
     // Only the suspect's growth is explained now. A job that grows slowly must keep what it has added.
     if (this.#fullBytes !== null) return void this.#users.set(suspect, suspect.measureHeap());
     this.#fullBytes = heap.oldBytes();

@@ -13,8 +13,10 @@ export class TimeSlice {
   #endsMs = 0;
   #hasWorkedInTurn = false;
 
-  constructor(ports: TimeSlicePorts) {
-    this.#ports = ports;
+  constructor({ clock, timers }: TimeSlicePorts) {
+    // A waiting callback holds this object. It must not hold the caller's options too, and with them the state of a
+    // run that has ended, because the next run may need that memory in the same turn of the event loop.
+    this.#ports = { clock, timers };
   }
 
   /** Call this before each piece of work. A query that has waited for its input has let others run, and begins a new slice. */

@@ -20,7 +20,10 @@ for (const query of [
   await runner.execute(`INSERT INTO nowhere ${query}`);
   await Promise.allSettled([engine.jobs.all().at(-1)!.done]);
 }
-await runner.execute("CREATE TABLE small (n INT) WITH ('connector' = 'datagen', 'number-of-rows' = '3000')");
+// The rows come in large batches. Otherwise the query would wait for its reader before its results fill the heap.
+await runner.execute(
+  "CREATE TABLE small (n INT) WITH ('connector' = 'datagen', 'number-of-rows' = '3000', 'rows-per-second' = '100000000')",
+);
 await runner.execute("SET 'execution.runtime-mode' = 'batch'");
 await runner.execute("SELECT * FROM small a CROSS JOIN small b");
 await Promise.allSettled([engine.jobs.all().at(-1)!.done]);
