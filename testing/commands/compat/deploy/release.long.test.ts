@@ -22,8 +22,9 @@ test("a release has one version everywhere, notes and checksums", { timeout: 1_8
   const folder = join(cwd, "dist/release/99.1.0");
   expect(readdirSync(folder).filter((name) => !name.includes("99.1.0"))).toEqual(["NOTES.md", "SHA256SUMS"]);
   expect(readFileSync(join(folder, "NOTES.md"), "utf8")).toMatch(/^## 99\.1\.0\n/);
-  const checked =
-    await shell(`cd dist/release/99.1.0; sha256sum -c SHA256SUMS; tar -xzf blum-99*; blum-99*/blum --version
+  const executable = `blum-99.1.0-${process.platform}-${process.arch}`;
+  const checked = await shell(`cd dist/release/99.1.0; sha256sum -c SHA256SUMS
+    tar -xzf ${executable}.tar.gz; ${executable}/blum --version
     tar -xzOf blumfeld-99.1.0.tgz package/package.json; helm template a blumfeld-chart-99.1.0.tar.gz | grep image:`);
   for (const text of ["NOTES.md: OK", "\n99.1.0\n", '"version": "99.1.0"', "blumfeld:99.1.0"])
     expect(checked).toContain(text);
