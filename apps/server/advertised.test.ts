@@ -54,3 +54,14 @@ test.each([
   const { settings } = configureNode({ storage: "memory", properties });
   expect(brokerConfigFrom(settings, [], "controllers").listeners).toMatchObject([announced]);
 });
+
+test("a controller of a dynamic quorum announces its host name with the domain of the bootstrap servers", () => {
+  const properties = {
+    "node.id": 1,
+    listeners: "PLAINTEXT://127.0.0.1:9092,CONTROLLER://0.0.0.0:9093",
+    "controller.quorum.bootstrap.servers": `${hostname()}0.nodes:9093,${hostname()}.nodes:9093`,
+  };
+  const { settings } = configureNode({ storage: "memory", properties });
+  const [listener] = brokerConfigFrom(settings, [], "controllers").listeners;
+  expect(listener?.advertisedHost).toBe(`${hostname()}.nodes`);
+});

@@ -4,7 +4,7 @@ import { hostname } from "node:os";
 import type { BrokerConfig, ListenerConfig } from "@blumfeld/broker";
 import { commaList, type Uuid } from "@blumfeld/core/base";
 import { supportedFeatures } from "@blumfeld/core/controller";
-import { type BrokerSettings, type Endpoint, isLoopback } from "@blumfeld/core/model/settings";
+import { type BrokerSettings, type Endpoint, isLoopback, parseHostAndPort } from "@blumfeld/core/model/settings";
 
 /** Requests that take longer are logged as slow. For comparison: one round of Node.js's event loop should take a hundredth of this time. */
 const slowRequestMsDefault = 1_000;
@@ -71,6 +71,12 @@ function ownVoter({ shape }: BrokerSettings): { readonly host: string; readonly 
   return shape.quorumVoters.find(({ host, nodeId }) => nodeId === shape.nodeId && !isLocal(host));
 }
 
+/** The host name with its domain, if a dynamic quorum's bootstrap servers name this machine so. */
+function ownBootstrapHost({ shape }: BrokerSettings): string | undefined {
+  const hosts = shape.quorumBootstrapServers.flatMap((server) => parseHostAndPort(server)?.host ?? []);
+  return hosts.find((host) => host.startsWith(`${hostname()}.`));
+}
+
 /** Returns the listeners for clients and brokers, or those for controllers. */
 function listenerConfigs(settings: BrokerSettings, listenersOf: "clients" | "controllers"): ListenerConfig[] {
   const { advertisedListeners, controllerListenerNames, interBrokerListenerName, listeners } = settings.shape;
@@ -83,14 +89,16 @@ function listenerConfigs(settings: BrokerSettings, listenersOf: "clients" | "con
         : undefined;
       const isDialled = advertised?.host === dialledHost;
       const isEverywhere = everywhere.includes(host);
-      const voter = isEverywhere && name === controllerListenerNames[0] ? ownVoter(settings) : undefined;
+      const isForQuorum = isEverywhere && name === controllerListenerNames[0];
+      const voter = isForQuorum ? ownVoter(settings) : undefined;
+      const quorumHost = isForQuorum ? (voter?.host ?? ownBootstrapHost(settings)) : undefined;
       return {
         name,
         host,
         port,
         isInterBroker: listenersOf === "controllers" || name === interBrokerListenerName,
         // A node that listens on all addresses and has no other name advertises its host name, as Kafka does.
-        advertisedHost: (isDialled ? "" : advertised?.host) || voter?.host || (isEverywhere ? hostname() : null),
+        advertisedHost: (isDialled ? "" : advertised?.host) || quorumHost || (isEverywhere ? hostname() : null),
         advertisedPort: advertised?.port || voter?.port || null,
         ...(isDialled ? { isDialledAdvertised: true } : {}),
       };

@@ -10,7 +10,8 @@ test.each([
 ] as const)("with a trouble of the kind %s, /in-sync is %i and /health names it", async (kind, status) => {
   const registry = new MetricRegistry();
   const node = { replicasOutOfSync: () => 0, troubles: () => [{ kind, text: "the trouble" }] };
-  const page = await startMetricsPage({ host: "127.0.0.1", port: 0 }, { registry, kminion: registry }, () => node);
+  const watched = { started: () => node, unreachable: () => [] };
+  const page = await startMetricsPage({ host: "127.0.0.1", port: 0 }, { registry, kminion: registry }, watched);
   onTestFinished(() => page.close());
   const ask = async (path: string) => {
     const response = await fetch(new URL(path, page.url));

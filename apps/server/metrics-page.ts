@@ -2,6 +2,7 @@
 // until clients can connect, /in-sync, which is 503 until the node's replicas have caught up too and while it is sick, and /live, which
 // answers as long as the event loop runs. Loads the HTTP server only when it is used.
 
+import { type UnreachablePeer, unreachableText } from "@blumfeld/broker/peers";
 import { counted } from "@blumfeld/core/base";
 import { formatHostAndPort } from "@blumfeld/core/model/settings";
 import { type MetricRegistry, metricsContentType } from "@blumfeld/host/metrics";
@@ -13,10 +14,16 @@ export interface MetricsPage {
   close(): Promise<void>;
 }
 
+interface WatchedNode {
+  /** Null while the node starts. */
+  readonly started: () => { replicasOutOfSync(): number; troubles(): Trouble[] } | null;
+  readonly unreachable: () => readonly UnreachablePeer[];
+}
+
 export async function startMetricsPage(
   address: { readonly host: string; readonly port: number },
   { kminion, registry }: { readonly registry: MetricRegistry; readonly kminion: MetricRegistry },
-  started: () => { replicasOutOfSync(): number; troubles(): Trouble[] } | null,
+  { started, unreachable }: WatchedNode,
 ): Promise<MetricsPage> {
   const [{ listenHttp, probePage, probePages }, { measureProcess }] = await Promise.all([
     import("@blumfeld/host/http"),
@@ -34,7 +41,7 @@ export async function startMetricsPage(
     }),
     "/in-sync": () => {
       const node = started();
-      if (node === null) return probePage("starting");
+      if (node === null) return probePage(["starting", ...unreachable().map(unreachableText)].join("\n"));
       const count = node.replicasOutOfSync();
       // A startup probe asks this page, and a cluster with full disks has to start so that topics can be deleted.
       // Likewise a broker has to start so that lost records can be given up.

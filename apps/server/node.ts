@@ -112,6 +112,8 @@ export interface NodeParts {
   /** Receives the broker before it starts, so that a simulation or a test can inspect it. */
   readonly onBroker?: ((broker: Broker) => void) | undefined;
   readonly onProgress?: ((progress: OpeningProgress) => void) | undefined;
+  /** Receives the list of unreachable nodes before the start, which may wait for these nodes. */
+  readonly onPeers?: ((unreachable: Pick<UnreachablePeers, "list">) => void) | undefined;
   /**
    * Returns the address of a Schema Registry that the program starts beside the broker, or null while it is not ready. Not used if
    * `confluent.schema.registry.url` is set.
@@ -218,6 +220,7 @@ async function composeNode(parts: NodeParts, closers: Closers): Promise<Omit<Run
   });
   closers.push(security.close);
   const unreachable = new UnreachablePeers(ports);
+  parts.onPeers?.(unreachable);
   const composition = { parts, closers, ports, reserves, storage, incarnationId, network, security, unreachable };
   const { controllerServer, node } = await composeMetadata(composition, (made) => {
     metadata = made;

@@ -1,5 +1,7 @@
 // Starts one node in this process and returns a handle to stop it. Programs that embed a broker call it, and so does `blum start`.
+
 import type { BrokerLoggers, CoreUse, KeyFiles } from "@blumfeld/broker";
+import type { UnreachablePeers } from "@blumfeld/broker/peers";
 import type { Logger } from "@blumfeld/core/base";
 import { crc32cIsNative } from "@blumfeld/core/model";
 import type { BrokerSettings } from "@blumfeld/core/model/settings";
@@ -88,7 +90,9 @@ export async function startBroker(options: StartOptions = {}): Promise<RunningBr
   // The metrics page starts before the node, so that a long recovery can be watched.
   const kminion = new MetricRegistry();
   const registries = { registry, kminion };
-  const page = options.metrics == null ? null : await startMetricsPage(options.metrics, registries, () => started);
+  let peers: Pick<UnreachablePeers, "list"> | null = null;
+  const watched = { started: () => started, unreachable: () => peers?.list() ?? [] };
+  const page = options.metrics == null ? null : await startMetricsPage(options.metrics, registries, watched);
   const { firstAccess, loggers, onProgress, schemaRegistryUrl } = options;
   const firstRecords = firstAccess === undefined ? [] : firstAccessRecords(firstAccess, systemRandom);
   const parts = {
@@ -106,6 +110,9 @@ export async function startBroker(options: StartOptions = {}): Promise<RunningBr
     onFailure,
     onProgress,
     schemaRegistryUrl,
+    onPeers(unreachable: Pick<UnreachablePeers, "list">) {
+      peers = unreachable;
+    },
   };
   const node = await startNode(parts).catch(async (error: unknown) => {
     await page?.close();

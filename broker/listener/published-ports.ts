@@ -33,7 +33,7 @@ export class PublishedPorts {
     if (origin === "elsewhere" && earlier === null)
       this.#logger.warn(
         { listener, client: remoteAddress },
-        `a client that may be on another machine was sent to 127.0.0.1:${port}; for such clients, set KAFKA_ADVERTISED_LISTENERS=${listener}://HOST:PORT to the address that they connect to`,
+        `a client that may be on another machine was sent to 127.0.0.1:${port}; for such clients, set KAFKA_ADVERTISED_LISTENERS=${listener}://HOST:PORT to the address that they connect to, or BLUM_PUBLISHED_PORTS=off if they reach this container directly`,
       );
     this.#used.set(listener, { listener, port, remoteClient: origin === "elsewhere" ? remoteAddress : earlier });
     // With `localhost`, librdkafka would also try ::1, where a port is often not published.

@@ -2,4 +2,4 @@
 export * from "./peer-failure.ts";
 export { peerRequestCountMax, peerUnsentBytesMax } from "./peer-link.ts";
 export * from "./peers.ts";
-export { UnreachablePeers } from "./unreachable-peers.ts";
+export { type UnreachablePeer, UnreachablePeers, unreachableText } from "./unreachable-peers.ts";

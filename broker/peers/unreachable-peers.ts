@@ -27,6 +27,9 @@ export interface UnreachablePeer {
   readonly reason: string;
 }
 
+export const unreachableText = ({ address, nodeId, reason }: UnreachablePeer): string =>
+  `${nodeId < 0 ? "the node" : `node ${nodeId}`} at ${address} cannot be reached: ${reason}`;
+
 interface Trouble {
   readonly sinceMs: number;
   readonly lastMs: number;
@@ -50,11 +53,7 @@ export class UnreachablePeers {
     const peer = { nodeId: id, address: formatHostAndPort(host, port), reason };
     const { loggedReason = null, sinceMs = nowMs } = this.#troubles.get(peer.address) ?? {};
     const isLasting = nowMs - sinceMs >= quietMs;
-    if (isLasting && reason !== loggedReason)
-      this.#logger.warn(
-        { peer: id },
-        `${id < 0 ? "the node" : `node ${id}`} at ${peer.address} cannot be reached: ${reason}`,
-      );
+    if (isLasting && reason !== loggedReason) this.#logger.warn({ peer: id }, unreachableText(peer));
     this.#troubles.set(peer.address, { sinceMs, lastMs: nowMs, peer, loggedReason: isLasting ? reason : null });
   }
 

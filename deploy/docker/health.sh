@@ -2,7 +2,10 @@
 # The image's health check: blumfeld-health [URL...]. It does what `blum container health` does, without starting Node
 # every few seconds. Only the first check asks blum for the address of this container's page.
 if [ $# = 0 ]; then
-  remembered=/dev/shm/blumfeld-health-$HOSTNAME-$UID
+  # The containers of a pod share /dev/shm and their host name, but their first processes have started at other times.
+  read -r process < /proc/1/stat
+  read -r -a fields <<< "${process##*) }"
+  remembered=/dev/shm/blumfeld-health-$HOSTNAME-$UID-$BLUM_SERVICE-${fields[19]}
   if ! read -r url 2> /dev/null < "$remembered"; then
     url=$(blum container health --print-url) || exit 1
     # Without a writable /dev/shm, each check asks again.

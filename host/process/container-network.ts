@@ -13,12 +13,14 @@ export interface ContainerLink {
   /** The container's address with the length of its subnet's prefix, such as 172.17.0.2/16. */
   readonly cidr: string;
   readonly gateway: string | null;
+  /** Whether the engine forwards published ports from the container's own address, as rootless Podman does. */
+  readonly forwardsFromItself?: boolean;
 }
 
 /** Docker Desktop and Podman's machine forward the laptop's connections from these networks. */
 const forwarders = subnets("192.168.65.0/24", "192.168.127.0/24");
-/** The default pools of Docker and Podman. Other networks, such as those of macvlan, may be routed. */
-const bridgePools = subnets("172.16.0.0/12", "10.88.0.0/15");
+/** The networks that Docker and Podman create by default. Others, such as those of macvlan, may be routed. */
+const defaultBridges = [/^172\.(1[6-9]|2\d|3[01])\..*\/16$/, /^192\.168\..*\/20$/, /^10\.8[89]\./];
 
 function subnets(...cidrs: string[]): BlockList {
   const list = new BlockList();
@@ -30,11 +32,10 @@ function subnets(...cidrs: string[]): BlockList {
 export function clientOriginOf(links: readonly ContainerLink[], local: string, remote: string): ClientOrigin {
   const link = links.find(({ cidr }) => cidr.startsWith(`${local}/`));
   if (link === undefined || !isIPv4(remote)) return "direct";
-  // Rootless Podman forwards from the container's own address.
-  if (remote === link.gateway || remote === local) return "host";
+  if (remote === link.gateway || (remote === local && link.forwardsFromItself === true)) return "host";
   if (subnets(link.cidr).check(remote)) return "direct";
   if (forwarders.check(remote)) return "host";
-  return bridgePools.check(local) || /^192\.168\..*\/20$/.test(link.cidr) ? "elsewhere" : "direct";
+  return defaultBridges.some((pattern) => pattern.test(link.cidr)) ? "elsewhere" : "direct";
 }
 
 /** Empty outside of the image, on the host's own network, and in Kubernetes, whose pods reach each other directly. */
@@ -44,9 +45,11 @@ export function containerLinks(environment = process.env): ContainerLink[] {
     const routes = readFileSync("/proc/net/route", "utf8");
     // A container that sees the engine's own bridge is on the host's network.
     if (existsSync("/sys/class/net/docker0")) return [];
+    const forwardsFromItself = existsSync("/run/.containerenv");
     return Object.entries(networkInterfaces()).flatMap(([name, addresses = []]) => {
       const own = addresses.filter(({ family, internal }) => family === "IPv4" && !internal);
-      return isVirtual(name) ? own.map(({ cidr }) => ({ cidr: cidr!, gateway: gatewayIn(routes, name) })) : [];
+      const gateway = gatewayIn(routes, name);
+      return isVirtual(name) ? own.map(({ cidr }) => ({ cidr: cidr!, gateway, forwardsFromItself })) : [];
     });
   } catch (error) {
     // A sandbox such as gVisor lacks these files.

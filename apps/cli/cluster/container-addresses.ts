@@ -24,6 +24,6 @@ export function containerAddresses(
   const advice =
     `Clients of a published port are sent to 127.0.0.1:${port}. For another port, or for clients on other machines, ` +
     `use ${publishingOptions(listenerName, "HOST")}, with the HOST auto for this machine. ` +
-    `Other containers connect to this container directly.\n`;
+    `If you have set the listener's port, change it too. Other containers connect to this container directly.\n`;
   return { addresses, advice };
 }

@@ -133,3 +133,13 @@ test.each([
   );
   expect(found.map(({ level }) => level)).toEqual(levels);
 });
+
+test("an advertised address at which another cluster listens is the only finding", async () => {
+  await using other = await startBroker({ storage: "memory", port: 0 });
+  const properties = { "advertised.listeners": `PLAINTEXT://${other.bootstrap}` };
+  await using broker = await startBroker({ storage: "memory", port: 0, properties });
+  const environment = { BLUM_BOOTSTRAP: broker.bootstrap };
+  const { code, out } = await runBlumWith({ environment }, "doctor", "--json");
+  expect([code, (JSON.parse(out) as Answer).findings]).toMatchObject([1, [{ level: "problem", check: "listeners" }]]);
+  expect(out).toContain("KAFKA_ADVERTISED_LISTENERS");
+}, 30_000);

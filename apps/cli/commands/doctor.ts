@@ -1,9 +1,12 @@
 // `blum doctor`: checks a cluster and says for each finding what to do next.
 
 import type { Admin } from "@blumfeld/client";
+import { problem } from "@blumfeld/core/base/findings";
 import { TcpNetwork } from "@blumfeld/host/transport";
+import { checkAnyBrokerResponds } from "@blumfeld/operations/doctor/brokers";
 import { SeenCertificates } from "@blumfeld/operations/doctor/certificates";
 import { checkCluster } from "@blumfeld/operations/doctor/check-cluster";
+import { checkStartingNodes } from "@blumfeld/operations/doctor/connections";
 import { checkProcesses } from "@blumfeld/operations/doctor/processes";
 import { bootstrapOf, withAdmin, withConnection } from "@blumfeld/terminal/connection/connection";
 import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
@@ -35,9 +38,20 @@ export function createDoctorCommand(io: CliIo): Command {
     .action((flags: DoctorFlags) => examine(io, flags));
 }
 
+/** In a node's container, its own page is known without the option. */
+async function metricsPagesOf(io: CliIo, { metrics }: DoctorFlags): Promise<readonly string[]> {
+  if (metrics !== undefined) return metrics.split(",");
+  if (io.environment.BLUM_PUBLISHED_PORTS === undefined) return [];
+  const { imageRoleIn, roleNameIn } = await import("../image/image-roles.ts");
+  return roleNameIn(io.environment) === "broker" ? [imageRoleIn(io.environment).healthUrl] : [];
+}
+
 async function examine(io: CliIo, flags: DoctorFlags): Promise<void> {
   const certificates = new SeenCertificates();
+  const starting = await checkStartingNodes(await metricsPagesOf(io, flags));
   const check = async (admin: Admin) => {
+    const silent = await checkAnyBrokerResponds(admin, bootstrapOf(io, flags));
+    if (silent.length > 0) return { findings: [...silent, ...certificates.findings(Date.now())], outputs: [] };
     const [workers, work] = await Promise.all([workerFacts(io, flags, admin), checkWork(io, flags, admin)]);
     const findings = [
       ...(await withSample(io, flags, async (options) =>
@@ -54,9 +68,16 @@ async function examine(io: CliIo, flags: DoctorFlags): Promise<void> {
     ];
     return { findings, outputs: work.outputs };
   };
-  const { findings, outputs } = await withAdmin(io, flags, check, {
-    ports: { network: certificates.observe(new TcpNetwork()) },
+  const ports = { network: certificates.observe(new TcpNetwork()) };
+  const checked = await withAdmin(io, flags, check, { ports }).catch((error: unknown) => {
+    if (starting.length === 0 || !(error instanceof Error)) throw error;
+    return {
+      findings: [problem("cluster", `could not be checked: ${error.message}`, "let its nodes start")],
+      outputs: [],
+    };
   });
+  const { outputs } = checked;
+  const findings = [...starting, ...checked.findings];
   report(io, flags, { findings, outputs }, () => findings.map(findingLine).join(""));
   if (findings.some(({ level }) => level === "problem")) process.exitCode = exitCode.failed;
 }

@@ -144,11 +144,22 @@ export function propertiesOf(
     pairs["bootstrap.servers"] = bootstrapOf(io, connection);
   if (flags.z !== undefined) pairs["compression.type"] = flags.z;
   takeMessageSize(pairs, role);
-  fitTimeouts(pairs);
+  if (role === "producer") fitTimeouts(pairs);
+  // librdkafka ignores a producer's settings in other clients, so one kcat.conf can serve them all.
+  else for (const name of producerSettings) delete pairs[name];
   takeLogin(pairs);
   takeFiles(pairs);
   return pairs;
 }
+
+const producerSettings = [
+  "acks",
+  "batch.size",
+  "compression.type",
+  "delivery.timeout.ms",
+  "enable.idempotence",
+  "linger.ms",
+];
 
 function defaultConfig(io: CliIo): string | undefined {
   const path = join(io.environment.HOME ?? "", ".config", "kcat.conf");

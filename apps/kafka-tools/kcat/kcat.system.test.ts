@@ -116,5 +116,5 @@ test("what is called wrongly is told with the next step", async () => {
 test.each(["20000", "0"])("-P takes message.timeout.ms=%s, which Java's producer would refuse", async (timeoutMs) => {
   const topic = `timed-${timeoutMs}`;
   await kcatWith("one\n", "-P", "-t", topic, "-X", `message.timeout.ms=${timeoutMs}`);
-  expect(await kcat("-C", "-t", topic, "-e", "-q")).toBe("one\n");
+  expect(await kcat("-C", "-t", topic, "-e", "-q", "-X", `message.timeout.ms=${timeoutMs}`)).toBe("one\n");
 });

@@ -10,6 +10,21 @@ const answerMsMax = 5000;
 /** The minimum share of free disk space. Less than `warning` is reported as a warning, less than `problem` as a problem. */
 const freeShareMin = { warning: 0.15, problem: 0.05 } as const;
 
+function askVersions(admin: Admin, nodeId: number): Promise<unknown> {
+  const asked = { clientSoftwareName: "blumfeld", clientSoftwareVersion: version };
+  return admin.request({ nodeId }, ApiKey.ApiVersions, asked, { timeoutMs: answerMsMax });
+}
+
+/** Has findings only if no broker responds at its advertised address. Each other check would then wait for its timeout. */
+export async function checkAnyBrokerResponds(admin: Admin, bootstrap: string): Promise<Finding[]> {
+  const cluster = await admin.describeCluster();
+  if (cluster.nodes.length === 0) return [];
+  return Promise.any(cluster.nodes.map(({ nodeId }) => askVersions(admin, nodeId))).then(
+    () => [],
+    async () => (await checkListeners(admin, cluster, bootstrap)).filter(({ level }) => level === "problem"),
+  );
+}
+
 /** Connects from this machine to the addresses that the brokers advertise to clients. Fenced brokers are only named, because no client is sent there. */
 export async function checkListeners(admin: Admin, cluster: ClusterDescription, bootstrap: string): Promise<Finding[]> {
   const check = "listeners";
@@ -35,8 +50,7 @@ export async function checkListeners(admin: Admin, cluster: ClusterDescription, 
           `set advertised.listeners to an address that clients can reach${inContainer(bootstrapHost)}`,
         );
       try {
-        const asked = { clientSoftwareName: "blumfeld", clientSoftwareVersion: version };
-        await admin.request({ nodeId }, ApiKey.ApiVersions, asked, { timeoutMs: answerMsMax });
+        await askVersions(admin, nodeId);
         return null;
       } catch (error) {
         const published = isLoopback(host) && String(port) !== bootstrapPort ? inContainer("auto") : "";

@@ -81,6 +81,30 @@ test.each([
   expect([await node.ended(), node.log()]).toEqual([1, expect.stringContaining(message)]);
 });
 
+test("further brokers are refused if the data directory is a volume inside the image's volume", async () => {
+  const volumes = { "/var/lib/blumfeld/data": volumeWith() };
+  const node = new Container({ name: "broker", volumes, environment: { BLUM_CORES: "2" } });
+  expect([await node.ended(), node.log()]).toEqual([
+    1,
+    expect.stringContaining("data-core-1 would not be on its volume"),
+  ]);
+});
+
+test("the doctor names the unknown voters for which a node waits", async () => {
+  const environment = {
+    KAFKA_PROCESS_ROLES: "broker,controller",
+    KAFKA_NODE_ID: "1",
+    KAFKA_LISTENERS: "PLAINTEXT://:9092,CONTROLLER://:9093",
+    KAFKA_CONTROLLER_LISTENER_NAMES: "CONTROLLER",
+    KAFKA_CONTROLLER_QUORUM_VOTERS: "1@broker:9093,2@mistyped:9093",
+  };
+  const node = new Container({ name: "broker", environment });
+  const reason = "node 2 at mistyped:9093 cannot be reached: its host name";
+  await until(() => expect(node.log()).toContain(reason));
+  const doctor = await onMachine("docker", "exec", node.id, "blum", "doctor", "--timeout", "3");
+  expect(doctor).toMatchObject({ code: 1, output: expect.stringContaining(reason) });
+});
+
 test("compose.yaml: the health check waits for all services", async () => {
   const compose = "docker compose --progress quiet -f deploy/docker/compose.yaml";
   await machineShell(`docker tag blumfeld docker-blumfeld; ${compose} up --no-build --wait`);
