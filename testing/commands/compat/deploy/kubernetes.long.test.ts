@@ -50,7 +50,8 @@ test("blumfeld.yaml has a stable quorum, and serves other namespaces; a pod that
   expect(await client("echo hello | blum produce a; blum consume a --group g --from beginning --count 1")).toContain(
     "hello",
   );
-  expect(await space.shell("blumfeld-0", "blum doctor")).toContain("all 3 voters follow");
+  // The cluster's DNS may still have the last pod's former address for 30 s.
+  expect(await until(() => space.shell("blumfeld-0", "blum doctor"))).toContain("all 3 voters follow");
   expect(await space.kubectl("logs", "--selector=app=blumfeld", "--tail=-1")).not.toMatch(/at blumfeld-\d:9093/);
   await expect(space.kubectl("run", "other", "--image=other")).rejects.toThrow('violates PodSecurity "restricted');
 });
