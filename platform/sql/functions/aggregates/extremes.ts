@@ -1,4 +1,5 @@
 // The aggregate functions MIN and MAX. NaN counts as the greatest number, whatever the order of the rows.
+import { BinaryHeap } from "@blumfeld/core/base";
 import { SqlError } from "../../errors.ts";
 import type { AggregateFunction } from "../../expressions/typed.ts";
 import { isConstructed, multisetType, orNull, rowType, type SqlType } from "../../types/index.ts";
@@ -37,6 +38,7 @@ function withdrawable(name: string, type: SqlType, isBetter: IsBetter): Aggregat
     const count = values.change(value, by);
     const best = parts[0]!;
     if (count > 0) {
+      if (count <= by) onAdded(values, value);
       if (best === null || isBetter(value, best)) parts[0] = value;
     } else if (best !== null && !isBetter(best, value)) parts[0] = bestOf(values, isBetter);
   };
@@ -57,10 +59,36 @@ function withdrawable(name: string, type: SqlType, isBetter: IsBetter): Aggregat
   });
 }
 
+/** A group with fewer values is searched for its best one. */
+const queuedValuesMin = 64;
+
+/** The values of large groups, with the best one first. They may include values that have gone since. */
+const queues = new WeakMap<CountedValues, BinaryHeap<Value>>();
+
+function onAdded(values: CountedValues, value: Value): void {
+  const queue = queues.get(values);
+  // Building the queue again costs no more than the changes that have filled it.
+  if (queue !== undefined && queue.size > 2 * values.size) queues.delete(values);
+  else queue?.push(value);
+}
+
 function bestOf(values: CountedValues, isBetter: IsBetter): Value {
+  if (values.size >= queuedValuesMin) return firstQueued(values, isBetter);
+  queues.delete(values);
   let best: Value = null;
   for (const value of values.present()) if (best === null || isBetter(value, best)) best = value;
   return best;
+}
+
+function firstQueued(values: CountedValues, isBetter: IsBetter): Value {
+  let queue = queues.get(values);
+  if (queue === undefined) {
+    queue = new BinaryHeap<Value>(isBetter);
+    for (const value of values.present()) queue.push(value);
+    queues.set(values, queue);
+  }
+  while (queue.size > 0 && values.count(queue.first!) <= 0) queue.pop();
+  return queue.first ?? null;
 }
 
 function extreme(isBest: (order: number) => boolean): (call: AggregateArguments) => TypedAggregate {
