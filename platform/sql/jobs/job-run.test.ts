@@ -14,7 +14,6 @@ import {
   plainOnly,
   type Row,
   type RowKind,
-  restoreStates,
 } from "../operators/index.ts";
 import { JobRun, type JobRunOptions } from "./job-run.ts";
 import type { RunnablePlan } from "./runnable-plan.ts";
@@ -74,7 +73,6 @@ function sums(): RunnablePlan {
   const operators = [project, aggregate];
   return {
     start() {},
-    restore: (store) => restoreStates(operators, store, plainOnly),
     resume() {},
     onClock() {},
     waitingCount: 0,

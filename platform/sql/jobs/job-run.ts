@@ -10,8 +10,8 @@ import { SqlError } from "../errors.ts";
 import { withinBudget } from "../operators/base/work-meter.ts";
 import {
   divideState,
-  keepStatesOnDisk,
   type ObjectForms,
+  restoreSteps,
   shareChangeBlocks,
   stateChangeBlocks,
 } from "../operators/index.ts";
@@ -26,11 +26,14 @@ import { LeasedSink } from "./leased-sink.ts";
 import { OtherSubtasks, type OtherSubtasksOptions } from "./other-subtasks.ts";
 import { ResultCheckpoints } from "./result-checkpoints.ts";
 import { dividedOperators, type PlannedSink, type PlanStep } from "./runnable-plan.ts";
+import { ScratchFolder, type ScratchFolderOptions } from "./scratch-folder.ts";
 import type { SourceProgress } from "./source-feed.ts";
 import { figuresOf, type SubtaskFigures, sumOfFigures } from "./subtask-figures.ts";
 import { type SubtaskOptions, SubtaskRun } from "./subtask-run.ts";
 
-export interface JobRunOptions extends SubtaskOptions {
+export interface JobRunOptions extends Omit<SubtaskOptions, "scratch"> {
+  /** Where the first subtask evicts records to. Missing: all stay in memory. */
+  readonly scratch?: ScratchFolderOptions | undefined;
   readonly name: string;
   readonly store: StateStore;
   readonly forms: ObjectForms;
@@ -78,6 +81,7 @@ export class JobRun {
   readonly #sinks: JobSinks;
   /** The first subtask, which runs in this thread. */
   readonly #own: SubtaskRun;
+  readonly #scratch: ScratchFolder | undefined;
   #others: OtherSubtasks | null = null;
   /** Resolves when the sources and sinks are ready for checkpoints, or when the run has ended before that. */
   readonly #opened: Promise<void>;
@@ -96,17 +100,21 @@ export class JobRun {
     this.#positions = this.#checkpoints.positions();
     const onNotice = options.mirrored?.isLoaded === true ? options.host.onNotice : undefined;
     this.#sinks = new JobSinks(options.plan.sinks, this.#checkpoints, onNotice);
-    this.#own = new SubtaskRun(options, {
-      signal: this.#abort.signal,
-      positions: this.#positions,
-      sourceNumber: (place) => this.#checkpoints.sourceNumber(place),
-      fail: (error) => this.fail(error),
-      send: (to, message) => this.#others!.send(to, message),
-      results: this.#sinks.waiting,
-      sinksRoom: () => this.#sinks.room(),
-      checkpointEarly: () => this.#checkpointInTurn(),
-      onEnoughRows: () => this.#others?.endSources(),
-    });
+    this.#scratch = options.scratch && new ScratchFolder(options.scratch, options.forms);
+    this.#own = new SubtaskRun(
+      { ...options, scratch: this.#scratch },
+      {
+        signal: this.#abort.signal,
+        positions: this.#positions,
+        sourceNumber: (place) => this.#checkpoints.sourceNumber(place),
+        fail: (error) => this.fail(error),
+        send: (to, message) => this.#others!.send(to, message),
+        results: this.#sinks.waiting,
+        sinksRoom: () => this.#sinks.room(),
+        roomForBacklog: () => this.#sinks.roomBeforeCheckpoint(),
+        onEnoughRows: () => this.#others?.endSources(),
+      },
+    );
     const { clock, timers } = options;
     this.#resultCheckpoints = new ResultCheckpoints({ clock, timers, take: () => this.#checkpointInTurn() });
     this.#opened = new Promise((resolve) => {
@@ -187,7 +195,7 @@ export class JobRun {
   }
 
   async #run(): Promise<RunEnd> {
-    const { checkpointIntervalMs, proofs, timers } = this.#options;
+    const { checkpointIntervalMs, logger, proofs, timers } = this.#options;
     const { signal } = this.#abort;
     const repeated: TimerHandle[] = [this.#resultCheckpoints];
     this.#own.memory.watch();
@@ -216,6 +224,9 @@ export class JobRun {
       await this.#checkpointing.settled();
       await this.#sinks.close();
       this.#own.memory.release();
+      await this.#scratch
+        ?.remove()
+        .catch((err: unknown) => logger.warn({ err }, "a job's evicted state could not be removed"));
     }
   }
 
@@ -230,7 +241,7 @@ export class JobRun {
 
   /** Opens the sinks and sources, and gives the operators their state. Returns the function that tells each source what it had saved. */
   async #open(): Promise<(place: number) => Uint8Array | null> {
-    const { forms, mirrored, openSink, others, plan, store } = this.#options;
+    const { forms, mirrored, openSink, others, plan } = this.#options;
     const { signal } = this.#abort;
     if (others !== undefined)
       this.#others = new OtherSubtasks(others, {
@@ -238,7 +249,8 @@ export class JobRun {
         fail: (error) => this.fail(error),
         receive: (from, message) => this.#own.receive(from, message),
       });
-    const checkpointEarly = () => (this.#own.undividedTable === undefined ? this.#checkpointInTurn() : null);
+    const checkpointEarly = () =>
+      this.#own.undividedTable === undefined ? this.#sinks.awaiting(this.#checkpointInTurn()) : null;
     const hasFiles = plan.sinks.some(({ table }) => table !== null && makesFiles(table));
     const commitsSoon = this.#options.hasDefaultInterval === true && !hasFiles;
     const onUncommitted = commitsSoon ? () => this.#resultCheckpoints.onResults() : undefined;
@@ -253,13 +265,14 @@ export class JobRun {
     const leased = (sink: Sink): Sink => (mirrored === undefined ? sink : new LeasedSink(sink, mirrored.lease));
     await this.#sinks.open((sink, number) => leased(openSink(sink, number, host)), signal);
     for (const [split, position] of this.#checkpoints.positions()) this.#positions.set(split, position);
-    if (this.#own.memory.isOnDisk) keepStatesOnDisk(plan.operators, store, forms, this.#checkpoints.operatorNumber);
     this.#own.openSources(plan.sources.keys());
     const shared = await this.#findStarts();
     signal.throwIfAborted();
-    if (this.#others !== null) this.#beginAll(this.#others, shared);
-    else if (this.#checkpoints.last === 0) withinBudget(this.#options.budget, () => plan.start());
-    else plan.restore(this.#checkpoints.state);
+    const isNew = this.#checkpoints.last === 0;
+    if (this.#others !== null) await this.#beginOthers(this.#others, shared);
+    else if (!isNew) await this.#own.restore(restoreSteps(plan.operators, this.#checkpoints.state, forms));
+    if (isNew) withinBudget(this.#options.budget, () => plan.start());
+    else plan.resume();
     this.#isOpen = true;
     this.#onOpened();
     return (place) => shared.get(place) ?? this.#checkpoints.saved(place);
@@ -281,18 +294,17 @@ export class JobRun {
   }
 
   /** Gives each subtask its share of the state, and starts it. */
-  #beginAll(others: OtherSubtasks, saved: ReadonlyMap<number, Uint8Array>): void {
+  async #beginOthers(others: OtherSubtasks, saved: ReadonlyMap<number, Uint8Array>): Promise<void> {
     const { forms, plan } = this.#options;
     const checkpoints = this.#checkpoints;
-    const isNew = checkpoints.last === 0;
-    others.begin(divideState(dividedOperators(plan, forms), isNew ? null : checkpoints.state), {
+    const state = checkpoints.last === 0 ? null : checkpoints.state;
+    const shares = await this.#own.restore(divideState(dividedOperators(plan, forms), state));
+    others.begin(shares, {
       positions: this.#positions,
       saved,
       sourceNumbers: plan.sources.map((_, place) => checkpoints.sourceNumber(place)),
       operatorNumbers: plan.operators.map((_, place) => checkpoints.operatorNumber(place)),
     });
-    if (isNew) withinBudget(this.#options.budget, () => plan.start());
-    else plan.resume();
   }
 
   /**
@@ -362,7 +374,7 @@ export class JobRun {
     const sources = [...own.sources.values()].map(({ source }) => source);
     const saved = sources.map((source) => source.save?.() ?? null);
     const number = this.#checkpoints.last + 1;
-    const leavesOutState = isLast && isStoreTemporary === true && !own.memory.isOnDisk;
+    const leavesOutState = isLast && isStoreTemporary === true;
     const changes = this.#changes(leavesOutState ? [] : this.#ownChanges());
     try {
       await this.#sinks.commit({ number, changes, positions: this.#positions, saved, prepared });
@@ -374,10 +386,6 @@ export class JobRun {
     }
     this.#options.crashWatch?.onStored();
     this.#options.proofs?.onCheckpoint(this.#figures, this.#sinks.hiddenFiles);
-    if (own.memory.isOnDisk) {
-      own.memory.dropUnused();
-      own.memory.check();
-    }
     this.#progress = {
       // The checkpoints of an idle job are not stored, but they count.
       checkpoint: Math.max(number, this.#progress.checkpoint + 1),

@@ -15,6 +15,9 @@ export class JobSinks {
   /** For each full sink, the promise that resolves when it has room again; null for the others. */
   readonly #rooms: (Promise<void> | null)[] = [];
   #transaction: SinkTransaction | null = null;
+  /** How many checkpoints the sinks wait for. */
+  #awaitingCount = 0;
+  #onAwaiting: (() => void) | null = null;
   readonly #onNotice: ConnectorHost["onNotice"];
 
   /** `onNotice`: for a state that comes from a copy, which may have been made at another moment than its results. */
@@ -90,6 +93,28 @@ export class JobSinks {
     if (full.length > 0) return Promise.all(full).then(() => this.waiting.onRoom());
     this.waiting.onRoom();
     return null;
+  }
+
+  /** Like `room`, but ends the wait when a sink asks for a checkpoint, because that sink has no room before it. */
+  roomBeforeCheckpoint(): Promise<void> | null {
+    const room = this.#awaitingCount > 0 ? null : this.room();
+    if (room === null) return null;
+    if (this.#awaitingCount > 0) {
+      // The sources ask for room again, and meet the error then.
+      room.catch(() => {});
+      return null;
+    }
+    return new Promise((resolve, reject) => {
+      this.#onAwaiting = resolve;
+      room.then(resolve, reject);
+    });
+  }
+
+  /** Call this with the checkpoint that a sink has asked for. */
+  async awaiting(checkpoint: Promise<void>): Promise<void> {
+    this.#awaitingCount++;
+    this.#onAwaiting?.();
+    await checkpoint.finally(() => this.#awaitingCount--);
   }
 
   get hiddenFiles(): readonly string[] {

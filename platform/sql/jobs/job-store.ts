@@ -6,6 +6,7 @@ import { type DiskStoreOptions, openDiskStore, type StateStore } from "@blumfeld
 import { Checkpoints, scriptChange } from "./checkpoints.ts";
 import type { MirroredJob } from "./job-mirror.ts";
 import { type Turn, writeSavepoint } from "./savepoint.ts";
+import type { ScratchFolderOptions } from "./scratch-folder.ts";
 import { SpillingStore } from "./spilling-store.ts";
 import type { TemporaryFolder } from "./temporary-folders.ts";
 
@@ -15,8 +16,8 @@ export interface JobStoreOptions {
   readonly directory: string | null;
   /** Creates the folder for a state that ends with the process. Null: such a state stays in memory. */
   readonly createTemporaryFolder: (() => TemporaryFolder) | null;
-  /** Whether the state needs its temporary folder from the start. If false, it gets one when it has become large. */
-  readonly isOnDisk: boolean;
+  /** Where the job's runs evict records to. Missing: all stay in memory. */
+  readonly scratch?: ScratchFolderOptions | undefined;
   readonly mirrored?: MirroredJob | undefined;
   readonly logger: Logger;
   readonly disk: Disk;
@@ -38,10 +39,9 @@ export class JobStore {
   #isLeft = false;
 
   constructor(options: JobStoreOptions) {
-    const { directory, disk, id, isOnDisk, timers } = options;
+    const { directory, disk, id, timers } = options;
     this.#options = options;
     this.#folder = directory === null ? null : `${directory}/${id}`;
-    if (directory === null && isOnDisk) this.#createTemporaryFolder();
     this.#turn = () => new Promise((resolve) => void timers.nextTurn(resolve));
     if (directory !== null && this.#folder !== null && disk.status(this.#folder) === null) {
       const isFirst = disk.status(directory) === null;
@@ -65,6 +65,10 @@ export class JobStore {
 
   get mirrored(): MirroredJob | undefined {
     return this.#options.mirrored;
+  }
+
+  get scratch(): ScratchFolderOptions | undefined {
+    return this.#options.scratch;
   }
 
   get state(): StateStore {

@@ -15,6 +15,7 @@ import { JobSwaps } from "./job-swaps.ts";
 import type { JobBeginning, JobsOptions, NewJob } from "./new-job.ts";
 import { RunningJob } from "./running-job.ts";
 import { bulkMemtableBytes, noSavepointIn, openSavepoint } from "./savepoint.ts";
+import type { ScratchFolderOptions } from "./scratch-folder.ts";
 import { TemporaryFolders } from "./temporary-folders.ts";
 
 export type { DroppedRows, JobState, JobStatus } from "./job-status.ts";
@@ -30,13 +31,15 @@ export interface StoredJob {
   readonly positions?: ReadonlyMap<string, number>;
 }
 
-/** All jobs of the process share this memory for their states on disk: `cacheBytes` for what was read, and `changesBytes` for their newest changes. */
+/** All jobs of the process share this memory for their evicted records: `cacheBytes` for what was read, and `changesBytes` for their newest changes. */
 const cacheBytes = 64 * mebibyte;
 const changesBytes = 64 * mebibyte;
-/** Jobs whose state is in memory read their stores only from one end to the other, and share this smaller cache. */
+/** Jobs read their checkpoints only from one end to the other, and share this smaller cache. */
 const bulkCacheBytes = mebibyte;
 /** How many jobs are still listed after they have ended. */
 const endedJobsMax = 100;
+
+const scratchDirectoryIn = (directory: string): string => `${directory}/evicted`;
 
 export class Jobs {
   readonly swaps: JobSwaps;
@@ -80,23 +83,28 @@ export class Jobs {
     return directory !== null && disk.status(`${directory}/${id}`) !== null;
   }
 
+  #scratchIn(directory: string | undefined): ScratchFolderOptions | undefined {
+    if (directory === undefined) return undefined;
+    const createFolder = () => this.#temporaryFolders.create(directory);
+    return { directory, createFolder, disk: this.#options.disk, memory: this.#memory };
+  }
+
   #start({ onStored, ...job }: NewJob, id: string, isStored: boolean, outlivesFailure: boolean): RunningJob {
     const { directory, disk, logger, timers } = this.#options;
-    const { isStateOnDisk: isOnDisk = false, temporaryDirectory } = job.settings;
+    const { temporaryDirectory } = job.settings;
     const createTemporaryFolder =
       temporaryDirectory === undefined ? null : () => this.#temporaryFolders.create(temporaryDirectory);
-    const memory = isOnDisk ? this.#memory : this.#bulkMemory;
     const mirrored = this.#mirrorOf(job, id);
     const store = new JobStore({
       id,
       mirrored,
       directory,
       createTemporaryFolder,
-      isOnDisk,
+      scratch: this.#scratchIn(directory === null ? temporaryDirectory : scratchDirectoryIn(directory)),
       disk,
       logger,
       timers,
-      memory,
+      memory: this.#bulkMemory,
     });
     try {
       store.makePrivate();
@@ -162,6 +170,8 @@ export class Jobs {
   async stored(onDiscarded?: (id: string) => void): Promise<readonly StoredJob[]> {
     const { directory, disk, home, logger } = this.#options;
     if (directory === null || disk.status(directory) === null) return [];
+    if (disk.status(scratchDirectoryIn(directory)) !== null)
+      this.#temporaryFolders.cleanUp(scratchDirectoryIn(directory));
     const found: StoredJob[] = [];
     for (const { isDirectory, name: id } of disk.listDirectory(directory)) {
       // The name of a job's folder is the job's id, which has 32 hexadecimal digits. Skip everything else, and the jobs that run in this process.

@@ -9,6 +9,6 @@ export function keptError(error: unknown): unknown {
   if (!(error instanceof RangeError) || !/^(Map|Set) maximum size exceeded/.test(error.message)) return error;
   return new SqlError(
     "plan",
-    "A step of the query has more than 16,777,216 keys in memory, which is the most that Node.js allows. Let it forget old ones with 'table.exec.state.ttl' = '1 d', or keep them on disk with 'state.backend.type' = 'rocksdb'.",
+    "A step of the query has more than 16,777,216 keys in memory, which is the most that Node.js allows. Let it forget old ones with 'table.exec.state.ttl' = '1 d'.",
   );
 }

@@ -1,6 +1,5 @@
 // A planned statement that can run: sources, operators and sinks, connected with each other. The planner makes it, and a job runs it.
 
-import type { StateReader } from "@blumfeld/state";
 import type { ConnectedTable, ConnectorHost, Sink, SinkHost, Source } from "../connectors/connector.ts";
 import type {
   DividedOperators,
@@ -54,7 +53,7 @@ export const inspectingHost: PlanHost = { now: () => 0, random: () => 0, openLoo
 export interface PlannedSubtask extends Subtask {
   /** Whether each subtask reads some splits of the table. If false, the first subtask reads all of them. */
   isReadByAll(table: ConnectedTable): boolean;
-  /** Whether operators read their state from the store while they work. Only the first subtask has the store, so all steps with state then run there. */
+  /** Whether all steps with state run in the first subtask, which alone can evict records to disk. */
   readonly isStateOnDisk: boolean;
 }
 
@@ -117,15 +116,12 @@ export interface RunnablePlan {
   readonly divided?: DividedPlan;
   /** Begins the query by sending its constant rows, such as those of VALUES. The sinks must be connected before this call. */
   start(): void;
-  /** Continues from the state of an earlier run. Call this instead of `start`. */
-  restore(store: Pick<StateReader, "prefix">): void;
-  /**
-   * Continues the query. Call this when all operators have their state again, but not after `restore`, which continues the query itself. A job with several
-   * plans does not call `restore` for each plan: it restores the operators of all plans together, and then calls `resume` for each plan.
-   */
+  /** Continues the query. Call this instead of `start`, when all operators have the state of an earlier run. */
   resume(): void;
   /** Whether no further row of a source can change the results, because each way from a source to a sink has a LIMIT that is reached. Default: false. */
   hasAllRows?(): boolean;
+  /** Whether the operators may pause, which changes the order in which their outputs meet. Default: false. */
+  readonly canPause?: boolean;
   /** How often `onClock` must be called. Default: every second. */
   readonly clockMs?: number;
   /** Call this about every second: state expires, and results that waited for the wall clock are sent. */

@@ -521,6 +521,7 @@ export class RunningJob {
       plan: plan.createJob(ofPlan),
       others: this.#otherSubtasks(),
       store: this.#beginning.store.state,
+      scratch: this.#beginning.store.scratch,
       mirrored: this.#beginning.store.mirrored,
       isStoreTemporary: this.#beginning.store.isTemporary,
       forms,

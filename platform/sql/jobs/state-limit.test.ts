@@ -122,8 +122,8 @@ test("a job whose records hold a hundred times their estimate is checked often e
   const usedBytes = (): number => recordCount * 20_000;
   const heap = new SharedHeap({ bytesMax, usedBytes, oldBytes: usedBytes, collect() {} });
   const gauge = new StateGauge({ count: () => recordCount, weigh: () => 200 - recordBytes });
-  const operators = [{ gauges: [gauge], recordsInMemory: 0 }] as never;
-  new StateMemory({ operators, heap, isPassing: false, isOnDisk: false, fail() {} }).watch();
+  const operators = [{ gauges: [gauge], tables: [], recordsInMemory: 0 }] as never;
+  new StateMemory({ operators, heap, isPassing: false, fail() {} }).watch();
   expect(() => {
     for (recordCount = 1; usedBytes() < 0.9 * bytesMax; recordCount++) gauge.onAdded({});
   }).toThrow("is almost full");

@@ -37,6 +37,10 @@ const proofShare = 0.02;
 const unpausedShareMax = 0.01;
 /** The heap should gain at most this share between two checks, because a suspect is stopped only after several checks. */
 const uncheckedShareMax = 0.01;
+/** The share of the heap for the records that could be on disk as well, of all jobs together. */
+const cacheShare = 0.35;
+/** What one job may cache while the heap is above `watchedShare`: others need the room, or the estimates are too low. */
+const tightCacheShare = 0.02;
 
 export class SharedHeap {
   readonly heap: Heap;
@@ -48,6 +52,9 @@ export class SharedHeap {
   /** The users that were stopped, but still have their memory. */
   readonly #ending = new Set<HeapUser>();
   readonly #onEnded: (() => void)[] = [];
+  /** The bytes of each user's cache, and their sum. */
+  readonly #caches = new Map<HeapUser, number>();
+  #cachedBytes = 0;
   #wasBelowWatched = false;
   /** What a collection has left in the full heap; null if the heap has had room since. */
   #fullBytes: number | null = null;
@@ -64,6 +71,8 @@ export class SharedHeap {
   leave(user: HeapUser): void {
     this.#users.delete(user);
     this.#ending.delete(user);
+    this.#cachedBytes -= this.#caches.get(user) ?? 0;
+    this.#caches.delete(user);
     if (this.#ending.size === 0) for (const wake of this.#onEnded.splice(0)) wake();
   }
 
@@ -76,6 +85,18 @@ export class SharedHeap {
     if (bytesBefore === undefined) return null;
     if (user.measureHeap() - bytesBefore <= unpausedShareMax * this.heap.bytesMax) return null;
     return new Promise((resolve) => this.#onEnded.push(resolve));
+  }
+
+  /** Notes the bytes of a user's cache, and returns how many it may have: what the others leave, or else an equal part. */
+  cacheBytesMax(user: HeapUser, bytes: number): number {
+    const budget = cacheShare * this.heap.bytesMax;
+    if (!this.#users.has(user)) return budget;
+    const othersBytes = this.#cachedBytes - (this.#caches.get(user) ?? 0);
+    this.#caches.set(user, bytes);
+    this.#cachedBytes = othersBytes + bytes;
+    const share = Math.max(budget - othersBytes, budget / this.#caches.size);
+    const tightBytes = tightCacheShare * this.heap.bytesMax;
+    return bytes > tightBytes && this.#isAbove(watchedShare) ? Math.min(share, tightBytes) : share;
   }
 
   /** If jobs have filled the heap, stops one of them. `growing` has just added to what it holds. */

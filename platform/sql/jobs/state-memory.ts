@@ -1,27 +1,23 @@
-// Watches how much of their state the operators of a subtask have in memory. Fails the job if it is too much, and frees
-// memory if the state is on disk.
-import { mebibyte } from "@blumfeld/core/base";
+// Watches how much of their state the operators of a subtask have in memory. Fails the job if too much of it cannot be
+// evicted to disk.
+import { mebibyte, sum } from "@blumfeld/core/base";
 import { SqlError } from "../errors.ts";
 import { Match, type RowOperator, type StateGauge } from "../operators/index.ts";
+import { type ScratchSpace, StateCache } from "./state-cache.ts";
 import { bytesLimitSetting, type HeapUser, recordsLimitSetting, type SharedHeap } from "./state-limit.ts";
 import type { WaitingResults } from "./waiting-results.ts";
-
-/**
- * A job whose state is on disk keeps some of the state's records in memory too. If there are more than this, or if they
- * take more than `heapShareInUse`, a checkpoint is taken early. After it, records that are not in use can leave the memory.
- */
-const recordsInUseMax = 200_000;
-const heapShareInUse = 0.3;
 
 export interface StateMemoryOptions {
   readonly operators: readonly RowOperator[];
   readonly results?: WaitingResults | undefined;
   readonly isPassing: boolean;
-  readonly isOnDisk: boolean;
+  readonly scratch?: ScratchSpace | undefined;
   /** How many records the operators may have in memory. Default: any number. */
   readonly recordsMax?: number | undefined;
   /** How many bytes these may take. Default: as many as the heap has. */
   readonly bytesMax?: number | undefined;
+  /** Whether records are evicted to keep these two limits. Default: false, so that a job which reaches one fails. */
+  readonly evictsAtLimits?: boolean;
   readonly heap: SharedHeap;
   readonly owner?: string | null | undefined;
   /** Ends the run with this error. */
@@ -29,23 +25,27 @@ export interface StateMemoryOptions {
 }
 
 export class StateMemory implements HeapUser {
-  /** Whether records that were not used lately leave the memory, and are read from the store when they are needed. */
-  readonly isOnDisk: boolean;
+  readonly cache: StateCache;
   readonly #options: StateMemoryOptions;
   readonly #gauges: readonly StateGauge[];
   readonly #recordsMax: number;
   readonly #bytesMax: number;
-  /** When `#use` is above this, the job takes a checkpoint at once. */
-  #checkpointAt = 1;
   #hasGrown = false;
   #failure: SqlError | null = null;
 
   constructor(options: StateMemoryOptions) {
     this.#options = options;
-    this.isOnDisk = options.isOnDisk;
     this.#gauges = options.operators.flatMap(({ gauges }) => gauges);
     this.#recordsMax = options.recordsMax ?? Number.POSITIVE_INFINITY;
     this.#bytesMax = options.bytesMax ?? options.heap.heap.bytesMax;
+    this.cache = new StateCache({
+      operators: options.operators,
+      scratch: options.scratch,
+      isPassing: options.isPassing,
+      recordsMax: options.evictsAtLimits === true ? this.#recordsMax : Number.POSITIVE_INFINITY,
+      bytesMax: options.evictsAtLimits === true ? this.#bytesMax : Number.POSITIVE_INFINITY,
+      shareOfHeap: (bytes) => options.heap.cacheBytesMax(this, bytes),
+    });
   }
 
   /** Begins to check the state while the operators work, because one row or watermark can add any amount to it. */
@@ -57,7 +57,7 @@ export class StateMemory implements HeapUser {
       this.#hasGrown = true;
       this.#options.heap.check(this);
       if (this.#options.heap.isFillingFast) for (const gauge of this.#gauges) gauge.hurry();
-      if (!this.isOnDisk && this.#bytes > this.#bytesMax) this.check();
+      if (this.#bytes > this.#bytesMax) this.check();
       throwIfFailed();
     };
     for (const gauge of this.#gauges) gauge.watcher = watcher;
@@ -80,11 +80,6 @@ export class StateMemory implements HeapUser {
     return this.#options.heap.room(this);
   }
 
-  /** Whether the job should take a checkpoint before its time, so that records can leave the memory. */
-  get needsCheckpoint(): boolean {
-    return this.isOnDisk && this.#use > this.#checkpointAt;
-  }
-
   get owner(): string | null {
     return this.#options.owner ?? null;
   }
@@ -94,18 +89,7 @@ export class StateMemory implements HeapUser {
   }
 
   get dueBytes(): number {
-    return this.#sum((gauge) => gauge.dueBytes);
-  }
-
-  /**
-   * Frees memory after a checkpoint of a state on disk. First removes the records from memory that were not used since the last call. If that is not enough,
-   * removes all others too.
-   */
-  dropUnused(): void {
-    for (let round = 0; round < 2 && this.#use > 0.5; round++)
-      for (const { tables } of this.#options.operators) for (const table of tables) table.dropUnused();
-    // If the operators still need many records in memory, raise the limit. Otherwise the next checkpoint would begin at once.
-    this.#checkpointAt = Math.max(1, this.#use + 0.5);
+    return sum(this.#gauges, ({ dueBytes }) => dueBytes);
   }
 
   /** Renews the estimate of the state's bytes, if the operators have written much since the last time. */
@@ -115,10 +99,10 @@ export class StateMemory implements HeapUser {
 
   /** Fails the run if the operators have more in memory than the settings allow. */
   check(): void {
-    if (this.#records > this.#recordsMax) return this.#fail(`${recordsLimitSetting} allows ${this.#recordsMax}`);
-    if (this.#bytes <= this.#bytesMax) return;
+    if (this.#limitedRecords > this.#recordsMax) return this.#fail(`${recordsLimitSetting} allows ${this.#recordsMax}`);
+    if (this.#limitedBytes <= this.#bytesMax) return;
     this.measureHeap();
-    if (this.#bytes > this.#bytesMax) this.#fail(`${bytesLimitSetting} allows ${sizeText(this.#bytesMax)}`);
+    if (this.#limitedBytes > this.#bytesMax) this.#fail(`${bytesLimitSetting} allows ${sizeText(this.#bytesMax)}`);
   }
 
   measureHeap(): number {
@@ -153,13 +137,26 @@ export class StateMemory implements HeapUser {
     if (this.#patterns.reduce((sum, { heldRowCount }) => sum + heldRowCount, 0) > records / 2)
       return "Most are rows that MATCH_RECOGNIZE holds. Let its matches end sooner with WITHIN, make sure that the watermark advances";
     const forget = "Let it forget old ones with 'table.exec.state.ttl' = '1 d'";
-    return this.isOnDisk ? forget : `${forget}, keep them on disk with 'state.backend.type' = 'rocksdb'`;
+    const { obstacle } = this.cache;
+    if (obstacle !== null) return `They stay in memory because ${obstacle}. Make room on that disk`;
+    const isEvictable = sum(this.cache.tables, ({ gauge }) => gauge.heapBytes) > this.#heapBytes / 2;
+    if (isEvictable) return forget;
+    return `Windows, OVER, joins by time and the values of one group must fit into memory. ${forget}`;
   }
 
-  /** How much a state on disk has in memory. 1: as much as it should have at most. */
-  get #use(): number {
-    const bytesMax = Math.min(heapShareInUse * this.#options.heap.heap.bytesMax, this.#bytesMax / 2);
-    return Math.max(this.#records / Math.min(recordsInUseMax, this.#recordsMax / 2), this.#heapBytes / bytesMax);
+  get #evictedAtLimits(): StateCache["tables"] {
+    return this.#options.evictsAtLimits === true ? this.cache.tables : [];
+  }
+
+  get #limitedRecords(): number {
+    return this.#records - sum(this.#evictedAtLimits, ({ countInMemory }) => countInMemory);
+  }
+
+  get #limitedBytes(): number {
+    // The heap's size is only the default of the limit, and the cache keeps far below it.
+    const tables = this.#options.bytesMax === undefined ? this.cache.tables : this.#evictedAtLimits;
+    const cached = new Set<unknown>(tables.map(({ gauge }) => gauge));
+    return this.#bytesOf(this.#gauges.filter((gauge) => !cached.has(gauge)));
   }
 
   get #patterns(): readonly Match[] {
@@ -173,21 +170,19 @@ export class StateMemory implements HeapUser {
   }
 
   get #heapBytes(): number {
-    return this.#sum((gauge) => gauge.heapBytes);
+    return sum(this.#gauges, ({ heapBytes }) => heapBytes);
+  }
+
+  get #bytes(): number {
+    return this.#bytesOf(this.#gauges);
   }
 
   /** One large sample can make the estimate much too high, but the state cannot be larger than all that the heap holds. */
-  get #bytes(): number {
-    const estimated = this.#heapBytes;
-    const packed = this.#sum((gauge) => gauge.packedBytes);
+  #bytesOf(gauges: readonly StateGauge[]): number {
+    const estimated = sum(gauges, ({ heapBytes }) => heapBytes);
+    const packed = sum(gauges, ({ packedBytes }) => packedBytes);
     const isSmall = estimated + packed < this.#bytesMax / 2;
     return packed + (isSmall ? estimated : Math.min(estimated, this.#options.heap.heap.usedBytes()));
-  }
-
-  #sum(bytesOf: (gauge: StateGauge) => number): number {
-    let sum = 0;
-    for (const gauge of this.#gauges) sum += bytesOf(gauge);
-    return sum;
   }
 }
 

@@ -5,11 +5,11 @@ import { expect, test, vi } from "vitest";
 import { type Connector, sinkOnly } from "../connectors/connector.ts";
 import { rowKinds } from "../operators/index.ts";
 import { SqlEngine } from "../session/engine.ts";
-import { StateMemory } from "./state-memory.ts";
+import { StateCache } from "./state-cache.ts";
 import { sliceMs } from "./time-slice.ts";
 
-test("once in each time slice, a busy query checks its memory and lets other work run", async () => {
-  using memoryChecks = vi.spyOn(StateMemory.prototype, "needsCheckpoint", "get");
+test("a busy query checks its cache after each batch, and lets other work run once in each time slice", async () => {
+  using memoryChecks = vi.spyOn(StateCache.prototype, "isFull", "get");
   let nowMs = 0;
   const events: string[] = [];
   const busy: Connector = {
@@ -37,5 +37,5 @@ test("once in each time slice, a busy query checks its memory and lets other wor
   await runner.execute("INSERT INTO nowhere SELECT n FROM busy");
   await engine.jobs.all()[0]!.done;
   await engine.jobs.close();
-  expect(events).toEqual(["checked", "other work", "unchecked", "checked"]);
+  expect(events).toEqual(["checked", "other work", "checked", "checked"]);
 });

@@ -4,15 +4,16 @@
 import { type Clock, sleep, type TimerHandle, type Timers, unlessAborted } from "@blumfeld/core/base";
 import type { ConnectorHost, Source } from "../connectors/connector.ts";
 import { type WorkBudget, withinBudget } from "../operators/base/work-meter.ts";
-import { type ExchangeMessage, sendHeldBack } from "../operators/index.ts";
+import { Backlogs, type ExchangeMessage, sendHeldBack } from "../operators/index.ts";
 import { repeat } from "../repeat.ts";
 import { align } from "./alignment.ts";
 import { Gate } from "./gate.ts";
 import type { PlannedSource, RunnablePlan } from "./runnable-plan.ts";
 import { type AwaitedSplit, SourceFeed } from "./source-feed.ts";
+import type { ScratchSpace } from "./state-cache.ts";
 import { type SharedHeap, threadHeap } from "./state-limit.ts";
 import { StateMemory } from "./state-memory.ts";
-import { sliceMs, TimeSlice } from "./time-slice.ts";
+import { TimeSlice } from "./time-slice.ts";
 import type { WaitingResults } from "./waiting-results.ts";
 
 export interface SubtaskSettings {
@@ -27,7 +28,10 @@ export interface SubtaskSettings {
   readonly stateRecordsMax?: number;
   /** How many bytes these records may take. Default: as many as the heap has. */
   readonly stateBytesMax?: number | undefined;
-  /** Whether records that were not used lately leave the memory, and are read from the store when they are needed. Default: false. */
+  /**
+   * Whether `state.backend.type` names a disk. The two limits above then cause evictions, and all steps with state run
+   * in the first subtask, which alone can evict records. Default: false.
+   */
   readonly isStateOnDisk?: boolean;
   /** Whether the sources report how far they have read. Default: false. */
   readonly provesFreshness?: boolean;
@@ -44,6 +48,8 @@ export interface SubtaskOptions extends SubtaskSettings {
   readonly timers: Timers;
   /** The heap that the state is in. Default: that of this thread. */
   readonly heap?: SharedHeap;
+  /** Missing: all records stay in memory. */
+  readonly scratch?: ScratchSpace | undefined;
 }
 
 /** What a subtask needs from its job. */
@@ -60,8 +66,8 @@ export interface SubtaskOwner {
   sinksRoom?(): Promise<void> | null;
   /** Missing: the subtask has no sinks. */
   readonly results?: WaitingResults;
-  /** Takes a checkpoint before its time, so that records can leave the memory. Does not reject: a failure ends the run. */
-  checkpointEarly?(): Promise<void>;
+  /** Like `sinksRoom`, but does not wait for a sink that itself waits for a checkpoint, because that needs the backlogs' end. */
+  roomForBacklog?(): Promise<void> | null;
   /** Called when a query in batch mode needs no more rows. */
   onEnoughRows?(): void;
 }
@@ -78,6 +84,8 @@ export interface Drained {
 const clockMsDefault = 1000;
 /** How many rows may wait in lookup joins for an answer before the sources wait too. */
 const lookUpsMax = 10_000;
+/** How often the size of growing records is estimated again. */
+const measureMs = 100;
 
 export class SubtaskRun {
   readonly memory: StateMemory;
@@ -92,23 +100,30 @@ export class SubtaskRun {
   readonly #reads: Promise<void>[] = [];
   #onAcknowledged: (() => void)[] = [];
   #isWaitingForSinks = false;
-  #earlyCheckpoint: Promise<void> | undefined;
+  readonly #backlogs = new Backlogs();
+  /** Set while backlogs are worked off or records are evicted. The sources wait meanwhile. It does not reject. */
+  #catchingUp: Promise<void> | null = null;
+  /** The work that has come during an eviction. Null: there is none at present. */
+  #postponed: (() => void)[] | null = null;
   readonly #slice: TimeSlice;
-  #memoryCheckAtMs = 0;
+  #measureAtMs = 0;
   #hasReadAll = false;
 
   constructor(options: SubtaskOptions, owner: SubtaskOwner) {
-    const { heap = threadHeap, isBatch, isStateOnDisk, plan, stateBytesMax, stateRecordsMax, timers } = options;
+    const { heap = threadHeap, isBatch, plan, scratch, stateBytesMax, stateRecordsMax, timers } = options;
     this.#options = options;
     this.#slice = new TimeSlice(options);
     this.#owner = owner;
-    // Batch mode has no checkpoints while the query runs. Records leave the memory only after a checkpoint, so in batch mode they all stay in it.
+    // Subtasks that each wait for the other's backlog would never go on.
+    if (plan.canPause === true && plan.divided === undefined)
+      for (const { backlog } of plan.operators) backlog.all = this.#backlogs;
     this.memory = new StateMemory({
       operators: plan.operators,
       results: owner.results,
       owner: options.owner,
       isPassing: isBatch === true || plan.sinks.some(({ open, table }) => table === null && open === undefined),
-      isOnDisk: isStateOnDisk === true && isBatch !== true,
+      scratch,
+      evictsAtLimits: options.isStateOnDisk === true,
       recordsMax: stateRecordsMax,
       bytesMax: stateBytesMax,
       heap,
@@ -166,11 +181,28 @@ export class SubtaskRun {
     }
   }
 
+  /** Runs steps that load records, and evicts them whenever the cache is full. Call this before `run`. */
+  async restore<Result>(steps: Iterator<void, Result>): Promise<Result> {
+    const { cache } = this.memory;
+    for (;;) {
+      const step = steps.next();
+      if (step.done === true) {
+        await this.#inTurns(cache.finishRestoring());
+        return step.value;
+      }
+      this.memory.refresh();
+      if (cache.isFull) await this.#inTurns(cache.evict());
+      await this.#turn();
+    }
+  }
+
   /** Reads the sources to their end. `savedOf` returns what the source at a place in the plan has saved for the checkpoint from which the run begins. */
   async run(savedOf: (place: number) => Uint8Array | null): Promise<void> {
     this.#startTimers();
     for (const [place, { feed, source }] of this.sources) this.#reads.push(this.#read(source, feed, savedOf(place)));
     await Promise.all(this.#reads);
+    // A query without sources may have a backlog too.
+    await this.#caughtUp();
     this.#hasReadAll = true;
   }
 
@@ -179,7 +211,7 @@ export class SubtaskRun {
     this.#work(() => {
       this.#options.plan.divided!.exchanges.receive(from, message);
       if (message.kind === "acknowledgement") for (const wake of this.#onAcknowledged.splice(0)) wake();
-      else if (!this.#hasEnoughRows() && !this.isPaused) void this.#freeMemory();
+      else if (!this.#hasEnoughRows() && !this.isPaused) void this.#catchUp();
     });
   }
 
@@ -201,12 +233,14 @@ export class SubtaskRun {
   async drain(watermarks: readonly number[] = []): Promise<Drained> {
     const { plan } = this.#options;
     const exchanges = plan.divided?.exchanges;
+    if (this.#catchingUp !== null) await this.#caughtUp();
     if (exchanges !== undefined) exchanges.isDraining = true;
     const keyed = plan.divided?.keyed.map((index) => plan.operators[index]!) ?? [];
     for (const [at, watermark] of watermarks.entries()) keyed[at]!.catchUp(watermark);
     for (;;) {
       exchanges?.flush();
-      if (plan.waitingCount > 0) await this.#moment();
+      if (!this.#backlogs.isEmpty || this.#catchingUp !== null) await this.#caughtUp();
+      else if (plan.waitingCount > 0) await this.#moment();
       else if (sendHeldBack(plan.operators)) continue;
       else if (exchanges?.isAcknowledged === false) await this.#acknowledgement();
       else return { sentCount: exchanges?.sentCount ?? 0, watermarks: keyed.map(({ watermark }) => watermark) };
@@ -227,7 +261,7 @@ export class SubtaskRun {
   async close(): Promise<void> {
     for (const timer of this.#timers) timer.cancel();
     this.#options.plan.close?.();
-    await Promise.allSettled(this.#reads);
+    await Promise.allSettled([...this.#reads, this.#catchingUp]);
   }
 
   #startTimers(): void {
@@ -236,8 +270,10 @@ export class SubtaskRun {
     every(plan.clockMs ?? clockMsDefault, () => this.#betweenCheckpoints(() => plan.onClock()));
     every(clockMsDefault, () => {
       this.memory.refresh();
-      // If the state is on disk, each checkpoint checks it, after it has moved unused records there. It is checked here only if none can be taken now.
-      if (!this.memory.isOnDisk || this.undividedTable !== undefined) this.memory.check();
+      this.memory.check();
+      this.memory.cache.retry();
+      // Another job may need this one's share of the heap.
+      if (!this.isPaused) void this.#catchUp();
     });
     for (const { feed, source } of this.sources.values()) {
       const timeoutMs = source.idleTimeoutMs ?? idleTimeoutMs;
@@ -267,8 +303,8 @@ export class SubtaskRun {
     const { signal } = this.#owner;
     signal.throwIfAborted();
     this.#slice.onWork();
-    const opened = this.#gate.opened();
-    return opened === null ? null : unlessAborted(opened, signal);
+    const wait = this.#gate.opened() ?? (this.#backlogs.isEmpty ? this.#catchingUp : this.#catchUp());
+    return wait === null ? null : unlessAborted(wait, signal);
   }
 
   /** Resolves when a source that has delivered rows may go on. Rejects if the query needs no more rows. */
@@ -288,28 +324,81 @@ export class SubtaskRun {
 
   /** Resolves when there is room for more rows. If the query has worked for long, other work in the process has its turn first. */
   async #settled(): Promise<void> {
-    const { clock, plan } = this.#options;
+    const { plan } = this.#options;
     const { signal } = this.#owner;
     signal.throwIfAborted();
+    const catchingUp = this.isPaused ? null : this.#catchUp();
+    if (catchingUp !== null) await catchingUp;
     await this.#roomInSinks(this.#owner.sinksRoom?.() ?? null);
     while (plan.divided?.exchanges.hasRoom === false) await this.#acknowledgement();
     const heapRoom = this.memory.room();
     if (heapRoom !== null) await unlessAborted(heapRoom, signal);
-    if (clock.monotonicMs() >= this.#memoryCheckAtMs) {
-      await this.#freeMemory();
-      this.#memoryCheckAtMs = clock.monotonicMs() + sliceMs;
-    }
-    const turn = this.#slice.giveTurn();
-    if (turn !== null) await turn;
-    signal.throwIfAborted();
+    await this.#turn();
   }
 
-  /** If the state is on disk and too much of it is in memory, takes a checkpoint, after which records can leave the memory. */
-  async #freeMemory(): Promise<void> {
-    if (!this.memory.needsCheckpoint) return;
-    this.#earlyCheckpoint ??= this.#owner.checkpointEarly?.();
-    await this.#earlyCheckpoint;
-    this.#earlyCheckpoint = undefined;
+  async #turn(): Promise<void> {
+    const turn = this.#slice.giveTurn();
+    if (turn !== null) await turn;
+    this.#owner.signal.throwIfAborted();
+  }
+
+  async #caughtUp(): Promise<void> {
+    await (this.#backlogs.isEmpty ? this.#catchingUp : this.#catchUp());
+    this.#owner.signal.throwIfAborted();
+  }
+
+  /**
+   * Begins to work off the operators' backlogs and to evict records, if there is need. Returns null if there is none.
+   * Must not be called while a checkpoint takes the state.
+   */
+  #catchUp(): Promise<void> | null {
+    if (this.#catchingUp !== null) return this.#catchingUp;
+    this.#backlogs.resetCount();
+    if (this.#owner.signal.aborted || (this.#backlogs.isEmpty && !this.#isCacheFull())) return null;
+    this.#catchingUp = this.#workOff().catch((error: unknown) => this.#owner.fail(error));
+    return this.#catchingUp;
+  }
+
+  async #workOff(): Promise<void> {
+    const { budget } = this.#options;
+    const { signal } = this.#owner;
+    try {
+      for (;;) {
+        // This also lets the caller end its present work first.
+        await this.#turn();
+        if (this.#isCacheFull()) await this.#evict();
+        if (this.#backlogs.isEmpty) return;
+        await this.#roomInSinks(this.#owner.roomForBacklog?.() ?? null);
+        const wait = this.memory.room() ?? budget?.ready() ?? null;
+        if (wait !== null) await unlessAborted(wait, signal);
+        else if (!signal.aborted) withinBudget(budget, () => this.#backlogs.resumeNext());
+      }
+    } finally {
+      this.#catchingUp = null;
+    }
+  }
+
+  #isCacheFull(): boolean {
+    const nowMs = this.#options.clock.monotonicMs();
+    if (nowMs >= this.#measureAtMs) {
+      this.memory.refresh();
+      this.#measureAtMs = nowMs + measureMs;
+    }
+    return this.memory.cache.isFull;
+  }
+
+  async #evict(): Promise<void> {
+    // The answers of lookup joins would make the operators work in the middle of it.
+    while (this.#options.plan.waitingCount > 0) await this.#moment();
+    const postponed: (() => void)[] = [];
+    this.#postponed = postponed;
+    await this.#inTurns(this.memory.cache.evict());
+    this.#postponed = null;
+    for (const work of postponed) this.#work(work);
+  }
+
+  async #inTurns(steps: Iterator<void>): Promise<void> {
+    while (steps.next().done !== true) await this.#turn();
   }
 
   /** Resolves when all sinks have room and few rows wait in lookup joins. `room`: what `sinksRoom` has returned. */
@@ -351,12 +440,15 @@ export class SubtaskRun {
    * have these rows in the state of the operators, but not in what the sinks have prepared.
    */
   #betweenCheckpoints(work: () => void): void {
-    if (!this.isPaused) this.#work(work);
+    if (this.isPaused || this.#catchingUp !== null) return;
+    if (this.#backlogs.isEmpty) this.#work(work);
+    if (!this.#backlogs.isEmpty) void this.#catchUp();
   }
 
   /** Does work for the operators, unless the run has ended. An error ends the run. */
   #work(work: () => void): void {
     if (this.#owner.signal.aborted) return;
+    if (this.#postponed !== null) return void this.#postponed.push(work);
     try {
       withinBudget(this.#options.budget, work);
     } catch (error) {

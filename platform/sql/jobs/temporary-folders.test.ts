@@ -1,7 +1,7 @@
 import { seededRandom } from "@blumfeld/core/base";
 import { MemoryDisk } from "@blumfeld/host/disk";
 import { silentLogger } from "@blumfeld/host/logging";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { SqlEngine } from "../session/engine.ts";
 import { TemporaryFolders } from "./temporary-folders.ts";
 
@@ -30,12 +30,13 @@ test("a job whose state is on disk leaves nothing in io.tmp.dirs", async () => {
   const runner = engine.openRunner(
     new Map([
       ["state.backend.type", "rocksdb"],
+      ["blumfeld.state.records.max", "2"],
       ["io.tmp.dirs", "tmp"],
     ]),
   );
-  const result = await runner.execute("SELECT n, COUNT(*) FROM (VALUES (1), (2), (2)) AS t(n) GROUP BY n");
-  expect(disk.listDirectory("tmp")).toHaveLength(2);
-  await result.take(10, 5_000);
+  await runner.execute("CREATE TABLE t (n INT) WITH ('connector' = 'datagen')");
+  await runner.execute("SELECT n, COUNT(*) FROM t GROUP BY n");
+  await vi.waitFor(() => expect(disk.listDirectory("tmp")).toHaveLength(2), 10_000);
   await runner.close();
   await engine.close();
   expect(disk.listDirectory("tmp")).toEqual([]);

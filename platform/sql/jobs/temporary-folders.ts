@@ -36,10 +36,7 @@ export class TemporaryFolders {
   create(directory: string): TemporaryFolder {
     const { disk, random } = this.#options;
     disk.makeDirectory(directory);
-    if (!this.#searched.has(directory)) {
-      this.#searched.add(directory);
-      void this.#removeAbandoned(directory);
-    }
+    this.cleanUp(directory);
     for (;;) {
       // The folder's name is random, and not made from the job's id. A program's job has the same id in each process, and another process may be running it.
       const path = `${directory}/blumfeld-sql-${random.bytes(16).toString("hex")}`;
@@ -50,6 +47,13 @@ export class TemporaryFolders {
       disk.makeDirectory(path);
       return { path, remove: () => this.#remove(path, lock) };
     }
+  }
+
+  /** Starts to remove the folders that killed processes have left in this directory, unless it has done so before. */
+  cleanUp(directory: string): void {
+    if (this.#searched.has(directory)) return;
+    this.#searched.add(directory);
+    void this.#removeAbandoned(directory);
   }
 
   async #removeAbandoned(directory: string): Promise<void> {

@@ -2,6 +2,7 @@ export { type Accumulators, type AggregateCall, Aggregates, type Aggregation } f
 export { GroupAggregate, type GroupAggregateOptions } from "./aggregates/group-aggregate.ts";
 export { MiniBatchAggregate, type MiniBatchOptions } from "./aggregates/mini-batch-aggregate.ts";
 export * from "./base/assign-watermarks.ts";
+export { Backlogs } from "./base/backlog.ts";
 export * from "./base/calc.ts";
 export { type BeginCall, type CallLimits, CallQueue } from "./base/call-queue.ts";
 export * from "./base/changelog-rows.ts";
@@ -11,7 +12,7 @@ export * from "./base/keys.ts";
 export * from "./base/make-rows.ts";
 export * from "./base/pass-on.ts";
 export * from "./base/row.ts";
-export { isOfWatermark, RowError } from "./base/row-error.ts";
+export { isOfWatermark, RowError, swapOrigin } from "./base/row-error.ts";
 export * from "./base/row-operator.ts";
 export * from "./exchange/divided-state.ts";
 export * from "./exchange/exchanges.ts";
@@ -42,9 +43,10 @@ export * from "./sinks/final-rows.ts";
 export * from "./sinks/final-upserts.ts";
 export * from "./sinks/materialize.ts";
 export * from "./sinks/normalize.ts";
+export { ScratchStore } from "./state/evicted-records.ts";
 export {
-  keepStatesOnDisk,
   restoreStates,
+  restoreSteps,
   sendHeldBack,
   stateChangeBlocks,
   takeStateChanges,

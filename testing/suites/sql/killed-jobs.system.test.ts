@@ -34,7 +34,9 @@ const statementsFor = (bootstrap: string, settings: readonly string[]): readonly
   "INSERT INTO totals SELECT city, COUNT(*) FROM orders GROUP BY city",
 ];
 
-test("jobs whose states outgrow the heap fail, and another job goes on", { timeout: 360_000 }, async () => {
+test("jobs whose states outgrow the heap use the disk or fail, and another job goes on", {
+  timeout: 360_000,
+}, async () => {
   const { stdout } = await promisify(execFile)(process.execPath, ["--max-old-space-size=96", bundles.file(fullHeap)]);
   const failed = {
     state: "FAILED",
@@ -43,6 +45,7 @@ test("jobs whose states outgrow the heap fail, and another job goes on", { timeo
   };
   expect(JSON.parse(stdout)).toEqual([
     { state: "RUNNING", restarts: 0, error: null },
+    { state: "FINISHED", restarts: 0, error: null },
     failed,
     failed,
     failed,

@@ -20,10 +20,8 @@ import {
   type RowInput,
   type RowKind,
   type RowOperator,
-  restoreStates,
   rowKinds,
 } from "../../operators/index.ts";
-import { valueForms } from "../../plan/build/object-forms.ts";
 import type { Row as SqlRow } from "../../values/value.ts";
 import { CatchUpRelay } from "./catch-up-relay.ts";
 import { type SinkNode, type SourceNode, type StreamNode, type StreamPort, stepsOf } from "./graph.ts";
@@ -248,12 +246,8 @@ class JobAssembly {
         open();
         for (const query of queries) query.start();
       },
-      restore(store) {
-        restoreStates(operators, store, valueForms);
-        open();
-        for (const query of queries) query.resume();
-      },
       resume() {
+        open();
         for (const query of queries) query.resume();
       },
       onClock: () => {

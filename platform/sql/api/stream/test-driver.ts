@@ -6,7 +6,7 @@ import { systemTimers } from "@blumfeld/host/process";
 import { MemoryStore } from "@blumfeld/state";
 import type { RunnablePlan } from "../../jobs/runnable-plan.ts";
 import { promiseTimeoutMsDefault } from "../../operators/elements/index.ts";
-import { endOfInput, type RowInput, rowKinds, takeStateChanges } from "../../operators/index.ts";
+import { endOfInput, type RowInput, restoreStates, rowKinds, takeStateChanges } from "../../operators/index.ts";
 import { valueForms } from "../../plan/build/object-forms.ts";
 import { DataStream } from "./data-stream.ts";
 import { type StreamNode, stepsOf } from "./graph.ts";
@@ -118,7 +118,10 @@ export class DataStreamTestDriver {
     await this.#drive(({ plan }) => {
       this.#store.write(takeStateChanges(plan.operators, valueForms));
       plan.close?.();
-      this.#run = this.#open((restarted) => restarted.restore(this.#store));
+      this.#run = this.#open((restarted) => {
+        restoreStates(restarted.operators, this.#store, valueForms);
+        restarted.resume();
+      });
     });
     await this.#drive(() => {});
   }

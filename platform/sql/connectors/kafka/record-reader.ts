@@ -15,6 +15,7 @@ import {
   type RowInput,
   type RowKind,
   rowKinds,
+  swapOrigin,
 } from "../../operators/index.ts";
 import type { Row, Value } from "../../values/value.ts";
 import type { ConnectedTable, ConnectorHost, TableStop } from "../connector.ts";
@@ -196,8 +197,18 @@ export class RecordReader implements BatchReader {
   /** Decodes the batch's records from the offset `from` to before the offset `until`, and sends their rows to `input`. */
   read(batch: MessageBatch, from: number, until: number, input: RowInput): void {
     const { partition, topic } = batch;
-    const place = { topic, partition, leaderEpoch: batch.view.leaderEpoch };
     const cursor = batch.cursor();
+    const former = swapOrigin(() => positionText({ topic, partition, offset: cursor.offset }));
+    try {
+      this.#readRecords(batch, cursor, from, until, input);
+    } finally {
+      swapOrigin(former);
+    }
+  }
+
+  #readRecords(batch: MessageBatch, cursor: RecordCursor, from: number, until: number, input: RowInput): void {
+    const { partition, topic } = batch;
+    const place = { topic, partition, leaderEpoch: batch.view.leaderEpoch };
     const { kept } = input;
     const upsertOrder = this.#upsertOrders?.get(topic);
     const failures = this.#preparations.get(batch)?.failures;

@@ -2,7 +2,7 @@
 import { areEqual, keyOfColumns, type RowKey } from "../base/keys.ts";
 import { isRemoval, type Row, type RowKind, rowKinds } from "../base/row.ts";
 import { endOfInput, SingleInput } from "../base/row-operator.ts";
-import { onePerKey } from "../state/groups-on-disk.ts";
+import { onePerKey } from "../state/record-groups.ts";
 import { StateRecord, StateTable } from "../state/state-table.ts";
 import type { Accumulators, Aggregates } from "./aggregates.ts";
 
@@ -42,6 +42,9 @@ export class Group extends StateRecord {
   }
 }
 
+const groupOf = ([accumulators, row, count]: readonly unknown[]): Group =>
+  new Group(accumulators as Accumulators, row as Row, count as number);
+
 export class GroupAggregate extends SingleInput {
   protected readonly options: GroupAggregateOptions;
   protected readonly groups = new Map<RowKey, Group>();
@@ -54,17 +57,20 @@ export class GroupAggregate extends SingleInput {
     this.options = options;
     this.keyOf = keyOfColumns(options.groupBy);
     this.#keyOfResult = keyOfColumns([...options.groupBy.keys()]);
+    const keyOf = ([, row]: readonly unknown[]): RowKey => this.#keyOfResult(row as Row);
     this.state = new StateTable<Group>(this, {
       ttlMs: options.ttlMs,
       all: () => this.groups.values(),
       save: ({ accumulators, count, row }) => [accumulators, row, count],
-      load: ([accumulators, row, count]) => {
-        const group = new Group(accumulators as Accumulators, row as Row, count as number);
+      load: (values) => {
+        const group = groupOf(values);
         this.groups.set(this.#keyOfResult(group.row), group);
         return group;
       },
       forget: (group) => this.groups.delete(this.#keyOfResult(group.row)),
-      groups: onePerKey(this.groups, ([, row]) => this.#keyOfResult(row as Row)),
+      keyOf,
+      // Each row would load the only group again.
+      groups: options.groupBy.length === 0 ? undefined : onePerKey(this.groups, keyOf),
     });
   }
 
@@ -84,8 +90,8 @@ export class GroupAggregate extends SingleInput {
   }
 
   protected override advance(time: number): void {
-    if (this.options.isBatch && time === endOfInput) this.#sendAll();
-    super.advance(time);
+    if (this.options.isBatch && time === endOfInput) this.release(this.#sendAll(), time);
+    else super.advance(time);
   }
 
   protected find(key: RowKey): Group | undefined {
@@ -158,7 +164,7 @@ export class GroupAggregate extends SingleInput {
     return row ?? old;
   }
 
-  #sendAll(): void {
+  *#sendAll(): Generator<void, void> {
     const { aggregates, groupBy } = this.options;
     const isWhole = groupBy.length === 0;
     if (isWhole && this.groups.size === 0) {
@@ -166,15 +172,15 @@ export class GroupAggregate extends SingleInput {
       this.groups.set(this.#keyOfResult(empty.row), empty);
       this.state.add(empty);
     }
-    for (const { accumulators, count, row } of this.groups.values())
-      if (count !== sentCount)
-        this.output.onRow(rowKinds.insert, [
-          ...row,
-          ...aggregates.calls.map((_, call) => aggregates.result(accumulators, call)),
-        ]);
+    for (const { accumulators, count, row } of this.state.everywhere(groupOf)) {
+      if (count === sentCount) continue;
+      const results = aggregates.calls.map((_, call) => aggregates.result(accumulators, call));
+      this.output.onRow(rowKinds.insert, [...row, ...results]);
+      yield;
+    }
     // If the process is killed after the last checkpoint, the next one comes to the end of the input again, and finds no rows. Without GROUP BY, it would send
     // a result for an empty input. So the group stays in the state, and says that its result was sent.
     if (isWhole) for (const group of this.groups.values()) group.count = sentCount;
-    else this.groups.clear();
+    else this.state.clear();
   }
 }

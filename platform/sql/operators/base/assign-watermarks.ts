@@ -1,7 +1,7 @@
 // The WATERMARK clause of CREATE TABLE: makes watermarks, after which later operators expect no older rows.
 
 import { type Row, type RowFunction, type RowKind, rowKinds } from "./row.ts";
-import { ofWatermark, RowError } from "./row-error.ts";
+import { ofWatermark, RowError, swapOrigin } from "./row-error.ts";
 import { endOfInput, SingleInput } from "./row-operator.ts";
 
 /**
@@ -67,10 +67,14 @@ export class AssignWatermarks extends TimedRows {
     if (watermark === null || watermark <= this.#sent) return;
     if (this.host.eventTimes?.admits(watermark, this.#hasNoZone) === false) return;
     this.#sent = watermark;
+    // The rows that a watermark releases come from earlier records.
+    const origin = swapOrigin(null);
     try {
       super.onWatermark(watermark);
     } catch (error) {
       throw ofWatermark(error);
+    } finally {
+      swapOrigin(origin);
     }
   }
 

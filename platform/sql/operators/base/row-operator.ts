@@ -2,6 +2,7 @@
 // It is synchronous and never reads a clock itself.
 import { StateGauge } from "../state/state-gauge.ts";
 import { type StateOwner, StateRecord, StateTable } from "../state/state-table.ts";
+import { Backlog } from "./backlog.ts";
 import type { Row, RowKind } from "./row.ts";
 
 /** Why an operator left a row out instead of processing it. */
@@ -77,6 +78,7 @@ export abstract class RowOperator implements StateOwner {
   host: RowHost = noHost;
   /** The tables with the operator's state, which must not be lost in a restart. */
   readonly tables: StateTable<StateRecord>[] = [];
+  readonly backlog = new Backlog();
   /** The last watermark. After a restart it is the saved one, so that the same rows are late as before. */
   watermark = Number.NEGATIVE_INFINITY;
   readonly #saved = new SavedWatermark();
@@ -150,6 +152,16 @@ export abstract class RowOperator implements StateOwner {
     this.output.onWatermark(time);
   }
 
+  /** Sends the rows that a watermark has released, and then the watermark. `rows` yields after each, so that the operator can pause. */
+  protected release(rows: Iterable<void>, time: number): void {
+    this.backlog.run(this.#releasing(rows, time));
+  }
+
+  *#releasing(rows: Iterable<void>, time: number): Generator<void, void> {
+    yield* rows;
+    this.output.onWatermark(time);
+  }
+
   /** Raises the operator's watermark to `time`, and stores the new watermark in the operator's state. */
   protected raiseWatermark(time: number): void {
     this.watermark = time;
@@ -167,12 +179,23 @@ export abstract class SingleInput extends RowOperator implements RowInput {
   abstract onRow(kind: RowKind, row: Row): void;
 
   onWatermark(time: number): void {
+    if (this.backlog.isPaused) return this.#holdWatermark(time);
     // After a restart, the input begins with lower watermarks than it had reached before. These are ignored.
     if (time >= this.watermark) this.raiseWatermark(time);
   }
 
   onIdle(isIdle: boolean): void {
-    this.output.onIdle(isIdle);
+    if (this.backlog.isPaused) this.backlog.hold(() => this.onIdle(isIdle));
+    else this.output.onIdle(isIdle);
+  }
+
+  /** An operator that may pause before the end of its input calls this for a row that comes meanwhile. */
+  protected holdRow(kind: RowKind, row: Row): void {
+    this.backlog.hold(() => this.onRow(kind, row));
+  }
+
+  #holdWatermark(time: number): void {
+    this.backlog.hold(() => this.onWatermark(time));
   }
 }
 
@@ -188,13 +211,24 @@ export abstract class SeveralInputs extends RowOperator {
     this.#watermarks = new Array<number>(inputCount).fill(Number.NEGATIVE_INFINITY);
     this.#areIdle = new Array<boolean>(inputCount).fill(false);
     this.inputs = this.#watermarks.map((_, input) => ({
-      onRow: (kind, row) => this.onRow(input, kind, row),
-      onWatermark: (time) => this.#onWatermark(input, time),
-      onIdle: (isIdle) => this.#onIdle(input, isIdle),
+      onRow: (kind, row) => (this.backlog.isPaused ? this.#holdRow(input, kind, row) : this.onRow(input, kind, row)),
+      onWatermark: (time) =>
+        this.backlog.isPaused ? this.#holdWatermark(input, time) : this.#onWatermark(input, time),
+      onIdle: (isIdle) =>
+        this.backlog.isPaused ? this.backlog.hold(() => this.#onIdle(input, isIdle)) : this.#onIdle(input, isIdle),
     }));
   }
 
   abstract onRow(input: number, kind: RowKind, row: Row): void;
+
+  // These two are methods, because a function that makes a closure allocates its variables on every call.
+  #holdRow(input: number, kind: RowKind, row: Row): void {
+    this.backlog.hold(() => this.onRow(input, kind, row));
+  }
+
+  #holdWatermark(input: number, time: number): void {
+    this.backlog.hold(() => this.#onWatermark(input, time));
+  }
 
   #onWatermark(input: number, time: number): void {
     this.#watermarks[input] = time;

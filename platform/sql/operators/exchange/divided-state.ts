@@ -2,9 +2,9 @@
 // into the same tables, with different ids. So a job can be restored with any number of subtasks: each record goes to the one that gets the rows of its key.
 import { asBuffer, ByteReader } from "@blumfeld/core/base";
 import { ChangeList, MemoryStore, type StateReader } from "@blumfeld/state";
-import { restoreStates, stateChangeBlocks } from "../state/operator-states.ts";
+import { restoreStates, restoreSteps, stateChangeBlocks } from "../state/operator-states.ts";
+import { idOf, recordKey } from "../state/record-keys.ts";
 import type { StateOwner } from "../state/state-table.ts";
-import { idOf, recordKey } from "../state/stored-groups.ts";
 import { type ObjectForms, readValue } from "../state/value-codec.ts";
 import { type Subtask, subtaskOf } from "./subtask.ts";
 
@@ -35,8 +35,14 @@ type StoredState = Pick<StateReader, "prefix">;
 /** An operator's first table has only its watermark. That of a keyed operator is the same in all subtasks at a checkpoint: the first stores it, all load it. */
 const watermarkTable = 0;
 
-/** Restores the operators of the first subtask, and returns the shares of all subtasks. `store`: null if the job begins without state. */
-export function divideState(divided: DividedOperators, store: StoredState | null): readonly StateShare[] {
+/**
+ * Restores the operators of the first subtask, and returns the shares of all subtasks. `store`: null if the job begins without state. Yields as
+ * `restoreSteps` does.
+ */
+export function* divideState(
+  divided: DividedOperators,
+  store: StoredState | null,
+): Generator<void, readonly StateShare[]> {
   const { forms, keyed, operators, subtask } = divided;
   const lists = Array.from({ length: subtask.count }, () => new ChangeList());
   let freeId = 0;
@@ -60,7 +66,7 @@ export function divideState(divided: DividedOperators, store: StoredState | null
       else lists[owner]!.push(moved);
     }
   }
-  if (store !== null) restoreStates(operators, { prefix: (prefix) => ownEntries(prefix, store) }, forms);
+  if (store !== null) yield* restoreSteps(operators, { prefix: (prefix) => ownEntries(prefix, store) }, forms);
   useOwnIds(divided, freeId);
   return lists.map((list) => ({ blocks: list.blocks(), freeId }));
 }

@@ -71,16 +71,31 @@ export function joinKeyOf({
 
 const noRows: readonly JoinRow[] = [];
 
+/** The rows of a key are read from the disk one by one if it has more than this. A join can pause among so many rows. */
+const listedRowsMax = 1024;
+
+/** Whether `rowsWith` has returned so few rows that a join handles them without a pause. */
+export const areFew = (rows: Iterable<JoinRow>): rows is readonly JoinRow[] =>
+  Array.isArray(rows) && rows.length <= listedRowsMax;
+
+function joinRowOf([row, count, matches]: readonly unknown[]): JoinRow {
+  const entry = new JoinRow(row as Row, matches as number);
+  entry.count = count as number;
+  return entry;
+}
+
 export class JoinSide {
   readonly keyOf: RowFunction<RowKey | undefined>;
   readonly #buckets = new Map<RowKey, Bucket>();
   /** For each key whose rows are packed, the place of its last row. Such a key has no bucket. */
   readonly #lastPlaces = new Map<RowKey, Place>();
   /** Null: stored rows may change or expire, so none is packed. */
-  readonly #packed: PackedRows | null;
+  #packed: PackedRows | null;
   readonly #identityOf: RowFunction<RowKey>;
   readonly #isInsertOnly: boolean;
   readonly #isUnique: boolean;
+  /** Whether a join key has at most one row. That row comes back from the disk when it is used, and others stay there. */
+  readonly #isOnePerKey: boolean;
   readonly #leavesOutBefore: boolean;
   readonly #state: StateTable<JoinRow | PackedRecord>;
 
@@ -92,11 +107,14 @@ export class JoinSide {
     this.#leavesOutBefore = options.leavesOutBefore ?? false;
     this.#identityOf = options.uniqueKey === null ? keyOfRow : keyOfColumns(options.uniqueKey);
     this.#isInsertOnly = options.isInsertOnly;
+    this.#isOnePerKey = !options.isInsertOnly && options.uniqueKey?.every((at) => options.key.includes(at)) === true;
+    const memberOf = ([row]: readonly unknown[], id: number): RowKey =>
+      options.isInsertOnly ? id : this.#identityOf(row as Row);
     this.#state = new StateTable<JoinRow | PackedRecord>(owner, {
       ttlMs: options.ttlMs,
       all: () => this.#all(),
       save: (record) => this.#save(record),
-      load: ([row, count, matches]) => this.#load(row as Row, count as number, matches as number),
+      load: (values, id) => this.#load(joinRowOf(values), id),
       forget: (entry) => this.#forget(entry as JoinRow),
       memory: {
         weigh: (record, scale) =>
@@ -106,15 +124,34 @@ export class JoinSide {
       },
       groups: {
         keyOf: ([row]) => this.keyOf(row as Row)!,
-        recordsOf: (key) => this.#buckets.get(key)?.rows ?? noRows,
-        drop: (key) => this.#buckets.delete(key),
+        ...(this.#isOnePerKey ? {} : { memberOf }),
+        isInMemory: (key) => this.#buckets.has(key),
+        clear: () => {
+          this.#buckets.clear();
+          this.#lastPlaces.clear();
+          if (this.#packed !== null) this.#packed = new PackedRows();
+        },
       },
     });
   }
 
   /** The entries of the rows with this join key. Skip those whose `count` is 0: their rows were deleted. */
-  rowsWith(key: RowKey): readonly JoinRow[] {
-    this.#state.use(key);
+  rowsWith(key: RowKey): Iterable<JoinRow> {
+    if (this.#isOnePerKey) this.#state.use(key);
+    const inMemory = this.#rowsInMemory(key);
+    if (this.#isOnePerKey || !this.#state.hasRecordsOnDisk) return inMemory;
+    const onDisk = this.#rowsOnDisk(key);
+    const first: JoinRow[] = [];
+    while (first.length <= listedRowsMax) {
+      const next = onDisk.next();
+      if (next.done === true)
+        return first.length === 0 ? inMemory : first.concat(inMemory).sort((one, other) => one.id - other.id);
+      first.push(next.value);
+    }
+    return chained(first, onDisk, inMemory);
+  }
+
+  #rowsInMemory(key: RowKey): readonly JoinRow[] {
     const bucket = this.#buckets.get(key);
     if (bucket === undefined) return this.#packedRowsWith(key);
     if (this.#state.hasTimeToLive)
@@ -123,29 +160,43 @@ export class JoinSide {
     return bucket.rows;
   }
 
+  *#rowsOnDisk(key: RowKey): Generator<JoinRow, void> {
+    for (const entry of this.#state.onDisk(key, joinRowOf))
+      if (this.#state.hasExpired(entry)) this.#state.remove(entry);
+      else yield entry as JoinRow;
+  }
+
+  /** The entry that stands for this row. Brings it back from the disk if it is there. */
+  #find(key: RowKey, row: Row): JoinRow | undefined {
+    if (this.#isInsertOnly) return undefined;
+    const identity = this.#identityOf(row);
+    const known = this.#buckets.get(key)?.index?.get(identity);
+    if (known !== undefined || !this.#state.hasRecordsOnDisk) return known;
+    if (this.#isOnePerKey) this.#state.use(key);
+    else this.#state.useMember(key, identity);
+    return this.#buckets.get(key)?.index?.get(identity);
+  }
+
   /**
    * If the input sends only the new rows of updates: returns the stored row that `row` replaces. Undefined if there is none, or if the input also sends the old
    * rows.
    */
   replaced(key: RowKey | undefined, kind: RowKind, row: Row): JoinRow | undefined {
     if (!this.#leavesOutBefore || key === undefined || isRemoval(kind)) return undefined;
-    this.#state.use(key);
-    const entry = this.#buckets.get(key)?.index?.get(this.#identityOf(row));
+    const entry = this.#find(key, row);
     return entry === undefined || entry.count === 0 || this.#state.hasExpired(entry) ? undefined : entry;
   }
 
   add(key: RowKey, row: Row, matches: number): void {
-    this.#state.use(key);
     if (this.#packs(key, row)) {
       const record = new PackedRecord();
       this.#state.add(record);
       return this.#pack(key, record, row, matches);
     }
-    const bucket = this.#bucket(key);
-    const known = bucket.index?.get(this.#identityOf(row));
+    const known = this.#find(key, row);
     if (known === undefined) {
       const entry = new JoinRow(row, matches);
-      this.#put(bucket, entry);
+      this.#put(this.#bucket(key), entry);
       return this.#state.add(entry);
     }
     if (this.#isUnique) known.row = row;
@@ -155,10 +206,9 @@ export class JoinSide {
   }
 
   remove(key: RowKey, row: Row): void {
-    this.#state.use(key);
-    const bucket = this.#buckets.get(key);
-    const entry = bucket?.index?.get(this.#identityOf(row));
-    if (bucket === undefined || entry === undefined) return;
+    const entry = this.#find(key, row);
+    if (entry === undefined) return;
+    const bucket = this.#buckets.get(key)!;
     if (entry.count > 1) {
       entry.count--;
       this.#state.change(entry);
@@ -188,23 +238,21 @@ export class JoinSide {
     return [row, 1, matches];
   }
 
-  #load(row: Row, count: number, matches: number): JoinRow | PackedRecord {
+  #load(entry: JoinRow, id: number): JoinRow | PackedRecord {
+    const { count, matches, row } = entry;
     const key = this.keyOf(row)!;
     if (count === 1 && this.#packs(key, row)) {
-      // The row is packed without its id, which the table sets only later. The id is not needed, because the store has the row already, and it never changes.
       const record = new PackedRecord();
+      record.id = id;
       this.#pack(key, record, row, matches);
       return record;
     }
-    const entry = new JoinRow(row, matches);
-    entry.count = count;
     this.#put(this.#bucket(key), entry);
     return entry;
   }
 
-  /** Whether a new row is packed. With the state on disk it is not, because the memory of packed rows cannot be freed. */
   #packs(key: RowKey, row: Row): boolean {
-    return this.#packed !== null && !this.#state.isOnDisk && !this.#buckets.has(key) && canPack(row);
+    return this.#packed !== null && !this.#buckets.has(key) && canPack(row);
   }
 
   #pack(key: RowKey, record: PackedRecord, row: Row, matches: number): void {
@@ -286,4 +334,8 @@ export class JoinSide {
       yield* rows;
     }
   }
+}
+
+function* chained(...parts: readonly Iterable<JoinRow>[]): Generator<JoinRow, void> {
+  for (const part of parts) yield* part;
 }

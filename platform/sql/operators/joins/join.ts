@@ -5,7 +5,7 @@ import type { RowKey } from "../base/keys.ts";
 import { isRemoval, type Row, type RowFunction, type RowKind, rowKinds } from "../base/row.ts";
 import { SeveralInputs } from "../base/row-operator.ts";
 import { spendSteps } from "../base/work-meter.ts";
-import { type JoinRow, JoinSide, type JoinSideOptions } from "./join-side.ts";
+import { areFew, type JoinRow, JoinSide, type JoinSideOptions } from "./join-side.ts";
 
 export interface JoinOptions {
   readonly left: JoinSideOptions;
@@ -65,7 +65,38 @@ export class Join extends SeveralInputs {
     const replaced = own.rows.replaced(key, kind, row);
     if (replaced !== undefined && own.keepsAll && replaced.matches === 0 && this.#condition !== null)
       this.output.onRow(rowKinds.delete, this.#padded(input, replaced.row));
-    const matches = key === undefined ? 0 : this.#sendMatches(input, kind, row, key, replaced?.row ?? null);
+    if (key === undefined) return this.#finish(input, kind, row, key, 0);
+    const old = replaced?.row ?? null;
+    const others = this.#sides[1 - input]!.rows.rowsWith(key);
+    if (!areFew(others)) return this.backlog.run(this.#joinWithMany(input, kind, row, key, old, others));
+    let matches = 0;
+    for (let at = 0; at < others.length; at++) matches += this.#sendPair(input, kind, row, old, others[at]!);
+    this.#finish(input, kind, row, key, matches);
+    if (others.length < 2) return;
+    spendSteps(others.length - 1);
+    this.backlog.spend(others.length - 1);
+  }
+
+  *#joinWithMany(
+    input: number,
+    kind: RowKind,
+    row: Row,
+    key: RowKey,
+    old: Row | null,
+    others: Iterable<JoinRow>,
+  ): Generator<void, void> {
+    let matches = 0;
+    for (const entry of others) {
+      spendSteps();
+      matches += this.#sendPair(input, kind, row, old, entry);
+      yield;
+    }
+    this.#finish(input, kind, row, key, matches);
+  }
+
+  /** Sends the row alone if an outer join has found no match for it, and stores it. */
+  #finish(input: number, kind: RowKind, row: Row, key: RowKey | undefined, matches: number): void {
+    const own = this.#sides[input]!;
     if (matches === 0 && own.keepsAll)
       this.output.onRow(
         this.#keepsKinds ? kind : isRemoval(kind) ? rowKinds.delete : rowKinds.insert,
@@ -77,41 +108,35 @@ export class Join extends SeveralInputs {
   }
 
   /**
-   * Joins the row with each matching row of the other side, and sends the results. Returns the number of matches. `old` is the row that this one replaces, or
-   * null. For each row of the other side, the join counts the rows that match it. If both `old` and the new row match it, this count does not change.
+   * Joins the row with `entry` of the other side if they match, and sends the results. Returns the number of matches. `old` is the row that this one replaces,
+   * or null. For each row of the other side, the join counts the rows that match it. If both `old` and the new row match it, this count does not change.
    */
-  #sendMatches(input: number, kind: RowKind, row: Row, key: RowKey, old: Row | null): number {
+  #sendPair(input: number, kind: RowKind, row: Row, old: Row | null, entry: JoinRow): number {
+    if (entry.count === 0) return 0;
     const own = this.#sides[input]!;
     const other = this.#sides[1 - input]!;
+    const joined = own.join(row, entry.row);
+    const isCounted = old !== null && this.#fits(own.join(old, entry.row));
+    if (!this.#fits(joined)) {
+      if (isCounted) this.#withdraw(input, own.join(old!, entry.row), entry);
+      return 0;
+    }
     const isGone = isRemoval(kind);
     // An update comes as two rows, the old one (-U) and the new one (+U). As in Flink, an outer join sends the results of the new row as inserts (+I). The
     // results of the old row are sent as deletes (-D) if the join also returns rows of this side that have no match, and otherwise as -U.
     let sentKind = kind;
     if (!this.#keepsKinds && (own.keepsAll || (other.keepsAll && !isGone)))
       sentKind = isGone ? rowKinds.delete : rowKinds.insert;
-    let matches = 0;
-    let pairs = 0;
-    for (const entry of other.rows.rowsWith(key)) {
-      if (entry.count === 0) continue;
-      if (++pairs > 1) spendSteps();
-      const joined = own.join(row, entry.row);
-      const isCounted = old !== null && this.#fits(own.join(old, entry.row));
-      if (!this.#fits(joined)) {
-        if (isCounted) this.#withdraw(input, own.join(old!, entry.row), entry);
-        continue;
-      }
-      matches += entry.count;
-      for (let left = entry.count; left > 0; left--) {
-        if (left > 1) spendSteps();
-        if (other.keepsAll && !isGone && !isCounted && entry.matches === 0)
-          this.output.onRow(rowKinds.delete, this.#padded(1 - input, entry.row));
-        this.output.onRow(sentKind, joined);
-        if (other.keepsAll && isGone && entry.matches === 1)
-          this.output.onRow(rowKinds.insert, this.#padded(1 - input, entry.row));
-      }
-      if (other.keepsAll && !isCounted) other.rows.changeMatches(entry, isGone ? -1 : 1);
+    for (let left = entry.count; left > 0; left--) {
+      if (left > 1) spendSteps();
+      if (other.keepsAll && !isGone && !isCounted && entry.matches === 0)
+        this.output.onRow(rowKinds.delete, this.#padded(1 - input, entry.row));
+      this.output.onRow(sentKind, joined);
+      if (other.keepsAll && isGone && entry.matches === 1)
+        this.output.onRow(rowKinds.insert, this.#padded(1 - input, entry.row));
     }
-    return matches;
+    if (other.keepsAll && !isCounted) other.rows.changeMatches(entry, isGone ? -1 : 1);
+    return entry.count;
   }
 
   #fits(joined: Row): boolean {

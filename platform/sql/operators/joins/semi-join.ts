@@ -1,10 +1,11 @@
 // Keeps the rows of the left side that have a match on the right (EXISTS, IN, INTERSECT), or those that have none (NOT EXISTS, NOT IN, EXCEPT).
 
+import type { RowKey } from "../base/keys.ts";
 import { isRemoval, type Row, type RowFunction, type RowKind, rowKinds } from "../base/row.ts";
 import { SeveralInputs } from "../base/row-operator.ts";
 import { spendSteps } from "../base/work-meter.ts";
 import { concatenate } from "./join.ts";
-import { JoinSide, type JoinSideOptions } from "./join-side.ts";
+import { areFew, type JoinRow, JoinSide, type JoinSideOptions } from "./join-side.ts";
 
 export interface SemiJoinOptions {
   readonly left: JoinSideOptions;
@@ -37,12 +38,15 @@ export class SemiJoin extends SeveralInputs {
   #onLeft(kind: RowKind, row: Row): void {
     const key = this.#left.keyOf(row);
     let matches = 0;
-    let pairs = 0;
-    if (key !== undefined)
-      for (const entry of this.#right.rowsWith(key)) {
-        if (++pairs > 1) spendSteps();
-        if (entry.count > 0 && this.#fits(row, entry.row)) matches += entry.count;
-      }
+    const count = (entry: JoinRow): void => {
+      if (this.#fits(row, entry.row)) matches += entry.count;
+    };
+    this.#visit(key === undefined ? [] : this.#right.rowsWith(key), count, () =>
+      this.#finishLeft(kind, row, key, matches),
+    );
+  }
+
+  #finishLeft(kind: RowKind, row: Row, key: RowKey | undefined, matches: number): void {
     const replaced = this.#left.replaced(key, kind, row);
     if (matches > 0 !== this.#isAnti) this.output.onRow(kind, row);
     else if (replaced !== undefined && replaced.matches > 0 !== this.#isAnti)
@@ -56,28 +60,50 @@ export class SemiJoin extends SeveralInputs {
     const key = this.#right.keyOf(row);
     if (key === undefined) return;
     const old = this.#right.replaced(key, kind, row);
-    let pairs = 0;
-    for (const entry of this.#left.rowsWith(key)) {
-      if (entry.count === 0) continue;
-      if (++pairs > 1) spendSteps();
-      const fits = this.#fits(entry.row, row);
-      const isCounted = old !== undefined && this.#fits(entry.row, old.row);
-      if (fits === isCounted) continue;
-      const isGone = isRemoval(kind) || isCounted;
-      // A left row enters or leaves the result only when it gets its first match or loses its last one.
-      if (entry.matches === (isGone ? 1 : 0)) {
-        let sentKind = kind;
-        if (this.#isAnti) sentKind = isGone ? rowKinds.insert : rowKinds.delete;
-        else if (isGone && !isRemoval(kind)) sentKind = rowKinds.delete;
-        for (let left = entry.count; left > 0; left--) this.output.onRow(sentKind, entry.row);
-      }
-      this.#left.changeMatches(entry, isGone ? -1 : 1);
+    const store = (): void => (isRemoval(kind) ? this.#right.remove(key, row) : this.#right.add(key, row, 0));
+    this.#visit(this.#left.rowsWith(key), (entry) => this.#changeMatches(entry, kind, row, old), store);
+  }
+
+  /** Applies the change of a right row to a left one. `old` is the right row that it replaces. */
+  #changeMatches(entry: JoinRow, kind: RowKind, row: Row, old: JoinRow | undefined): void {
+    const fits = this.#fits(entry.row, row);
+    const isCounted = old !== undefined && this.#fits(entry.row, old.row);
+    if (fits === isCounted) return;
+    const isGone = isRemoval(kind) || isCounted;
+    // A left row enters or leaves the result only when it gets its first match or loses its last one.
+    if (entry.matches === (isGone ? 1 : 0)) {
+      let sentKind = kind;
+      if (this.#isAnti) sentKind = isGone ? rowKinds.insert : rowKinds.delete;
+      else if (isGone && !isRemoval(kind)) sentKind = rowKinds.delete;
+      for (let left = entry.count; left > 0; left--) this.output.onRow(sentKind, entry.row);
     }
-    if (isRemoval(kind)) this.#right.remove(key, row);
-    else this.#right.add(key, row, 0);
+    this.#left.changeMatches(entry, isGone ? -1 : 1);
+  }
+
+  /** Calls `visit` with each of the rows, and then `finish`. Among many rows, the join may pause. */
+  #visit(rows: Iterable<JoinRow>, visit: (entry: JoinRow) => void, finish: () => void): void {
+    if (!areFew(rows)) return this.backlog.run(visiting(rows, visit, finish));
+    for (const entry of rows) if (entry.count > 0) visit(entry);
+    finish();
+    if (rows.length < 2) return;
+    spendSteps(rows.length - 1);
+    this.backlog.spend(rows.length - 1);
   }
 
   #fits(left: Row, right: Row): boolean {
     return this.#condition === null || this.#condition(concatenate(left, right)) === true;
   }
+}
+
+function* visiting(
+  rows: Iterable<JoinRow>,
+  visit: (entry: JoinRow) => void,
+  finish: () => void,
+): Generator<void, void> {
+  for (const entry of rows) {
+    spendSteps();
+    if (entry.count > 0) visit(entry);
+    yield;
+  }
+  finish();
 }

@@ -2,7 +2,9 @@
 import { type Row, type RowFunction, type RowKind, type RowOrder, rowKinds } from "../base/row.ts";
 import { endOfInput, SingleInput } from "../base/row-operator.ts";
 import { TimeQueue } from "../base/time-queue.ts";
+import type { RecordGroups } from "../state/record-groups.ts";
 import { StateRecord, StateTable } from "../state/state-table.ts";
+import { mergeSorted } from "./merge-sorted.ts";
 
 class WaitingRow extends StateRecord {
   readonly kind: RowKind;
@@ -14,6 +16,8 @@ class WaitingRow extends StateRecord {
     this.row = row;
   }
 }
+
+const waitingRowOf = ([kind, row]: readonly unknown[]): WaitingRow => new WaitingRow(kind as RowKind, row as Row);
 
 /** The time of the last row that a sort has sent. Null: the sort has had no input, or its stored state has no such time. */
 class SentTime extends StateRecord {
@@ -30,8 +34,12 @@ const surplusRowsMin = 64;
 export class Sort extends SingleInput {
   readonly #order: RowOrder;
   readonly #timeOf: RowFunction<number> | null;
+  /** In the order of their arrival. */
   readonly #rows = new Set<WaitingRow>();
+  /** Not used in batch mode. */
   readonly #due = new TimeQueue<WaitingRow>();
+  /** In batch mode, each eviction writes one sorted run of rows, which is a group of the table. */
+  #runCount = 0;
   readonly #state: StateTable<WaitingRow>;
   readonly #sent = new SentTime();
   readonly #sentState: StateTable<SentTime> | null = null;
@@ -47,13 +55,14 @@ export class Sort extends SingleInput {
     this.#timeOf = timeOf;
     this.#state = new StateTable<WaitingRow>(this, {
       ttlMs: 0,
-      all: () => this.#rows,
+      all: () => (timeOf === null ? this.#sorted(this.#rows) : this.#rows),
       save: ({ kind, row }) => [kind, row],
-      load: ([kind, row]) => {
-        const waiting = new WaitingRow(kind as RowKind, row as Row);
+      load: (values) => {
+        const waiting = waitingRowOf(values);
         this.#wait(waiting);
         return waiting;
       },
+      groups: timeOf === null ? this.#runs() : undefined,
     });
     if (timeOf === null) return;
     this.#sentState = new StateTable<SentTime>(this, {
@@ -65,6 +74,7 @@ export class Sort extends SingleInput {
   }
 
   override onRow(kind: RowKind, row: Row): void {
+    if (this.backlog.isPaused) return this.holdRow(kind, row);
     if (this.noteLate(this.#timeOf !== null && this.#timeOf(row) <= this.#sentTime())) return this.drop("late");
     if (this.#lastNeeded !== null && this.#order(row, this.#lastNeeded) >= 0) return;
     const waiting = new WaitingRow(kind, row);
@@ -79,16 +89,44 @@ export class Sort extends SingleInput {
   }
 
   protected override advance(time: number): void {
-    const due = this.#takeSorted(time);
+    if (this.#timeOf === null && time === endOfInput) this.release(this.#sendAll(), time);
+    else if (this.#due.isDue(time)) this.release(this.#sendDue(time), time);
+    else super.advance(time);
+  }
+
+  *#sendDue(time: number): Generator<void, void> {
+    const due = this.#sorted(Array.from(this.#due.takeUntil(time), ({ what }) => what));
     for (const waiting of due) {
       this.#remove(waiting);
       this.output.onRow(waiting.kind, waiting.row);
+      yield;
     }
-    if (this.#timeOf !== null && due.length > 0) {
-      this.#sent.time = this.#timeOf(due.at(-1)!.row);
-      this.#sentState!.change(this.#sent);
+    this.#sent.time = this.#timeOf!(due.at(-1)!.row);
+    this.#sentState!.change(this.#sent);
+  }
+
+  *#sendAll(): Generator<void, void> {
+    const runs = Array.from({ length: this.#runCount }, (_, run) => this.#state.onDisk(run, waitingRowOf));
+    const order = (one: WaitingRow, other: WaitingRow): number => this.#order(one.row, other.row);
+    for (const { kind, row } of mergeSorted([...runs, this.#sorted(this.#rows)], order)) {
+      this.output.onRow(kind, row);
+      yield;
     }
-    super.advance(time);
+    this.#state.clear();
+  }
+
+  /** The table writes the rows in the order of `all`, so counting them gives each its place in the run. No row is looked up. */
+  #runs(): RecordGroups {
+    let place = 0;
+    return {
+      keyOf: () => this.#runCount,
+      memberOf: () => place++,
+      isInMemory: () => true,
+      clear: () => {
+        this.#rows.clear();
+        this.#runCount++;
+      },
+    };
   }
 
   /** If the stored state has no time, all rows up to its watermark may have been sent. */
@@ -100,16 +138,14 @@ export class Sort extends SingleInput {
   }
 
   #removeSurplus(): void {
-    const sorted = this.#takeSorted(endOfInput);
+    const sorted = this.#sorted(this.#rows);
     for (const waiting of sorted.splice(this.#countMax)) this.#remove(waiting);
-    for (const waiting of sorted) this.#wait(waiting);
     this.#lastNeeded = sorted.at(-1)?.row ?? null;
   }
 
-  /** Takes the rows that are due at this time out of the queue, and sorts them. Equal rows keep the order in which they came. */
-  #takeSorted(time: number): WaitingRow[] {
-    const due = Array.from(this.#due.takeUntil(time), ({ what }) => what);
-    return due.sort((one, other) => this.#order(one.row, other.row));
+  /** Equal rows keep their order. */
+  #sorted(rows: Iterable<WaitingRow>): WaitingRow[] {
+    return [...rows].sort((one, other) => this.#order(one.row, other.row));
   }
 
   #remove(waiting: WaitingRow): void {
@@ -119,7 +155,7 @@ export class Sort extends SingleInput {
 
   #wait(waiting: WaitingRow): void {
     this.#rows.add(waiting);
-    this.#due.add(this.#timeOf === null ? endOfInput : this.#timeOf(waiting.row), waiting);
+    if (this.#timeOf !== null) this.#due.add(this.#timeOf(waiting.row), waiting);
   }
 }
 
@@ -200,36 +236,4 @@ export class Limit extends SingleInput {
 /** How many rows have come so far, those that OFFSET skips included. */
 class Passed extends StateRecord {
   count = 0;
-}
-
-/**
- * In batch mode only the final table counts, and not the changes that lead to it. So this sends the rows that are left at the end of the input, each as an
- * insert.
- */
-export class KeepFinalRows extends SingleInput {
-  readonly #keyOf: RowFunction<unknown>;
-  readonly #rows = new Map<unknown, { readonly row: Row; count: number }>();
-  readonly #gauge = this.gaugeOfRows(() => this.#rows.size);
-
-  constructor(keyOf: RowFunction<unknown>) {
-    super();
-    this.#keyOf = keyOf;
-  }
-
-  override onRow(kind: RowKind, row: Row): void {
-    const key = this.#keyOf(row);
-    const known = this.#rows.get(key);
-    const difference = kind === rowKinds.insert || kind === rowKinds.updateAfter ? 1 : -1;
-    if (known === undefined) this.#rows.set(key, { row, count: difference });
-    else if (known.count + difference === 0) this.#rows.delete(key);
-    else known.count += difference;
-    if (known === undefined) this.#gauge.onAdded([key, row]);
-  }
-
-  protected override advance(time: number): void {
-    if (time === endOfInput)
-      for (const { count, row } of this.#rows.values())
-        for (let left = count; left > 0; left--) this.output.onRow(rowKinds.insert, row);
-    super.advance(time);
-  }
 }

@@ -3,6 +3,7 @@
 import { areRowsEqual, keyOfColumns, type RowKey } from "../base/keys.ts";
 import { isRemoval, type Row, type RowFunction, type RowKind, type RowOrder, rowKinds } from "../base/row.ts";
 import { SingleInput } from "../base/row-operator.ts";
+import type { RecordGroups } from "../state/record-groups.ts";
 import { KeyedRow } from "../state/rows-by-key.ts";
 import { StateTable } from "../state/state-table.ts";
 import { RankOutput, type RankRange, rowAt } from "./rank-output.ts";
@@ -36,6 +37,12 @@ export class TopN extends SingleInput {
     this.#output = new RankOutput(options);
     this.#keyOf = keyOfColumns(options.partitionBy);
     this.#identityOf = keyOfColumns(options.uniqueKey);
+    const groups: RecordGroups = {
+      keyOf: ([row]) => this.#keyOf(row as Row),
+      memberOf: (_, id) => id,
+      isInMemory: (key) => this.#partitions.has(key),
+      clear: () => this.#partitions.clear(),
+    };
     this.#state = new StateTable<KeyedRow>(this, {
       ttlMs: options.ttlMs,
       all: () => [...this.#partitions.values()].flat(),
@@ -52,11 +59,9 @@ export class TopN extends SingleInput {
         if (rows.length === 0) this.#partitions.delete(key);
         else this.#partitions.set(key, rows);
       },
-      groups: {
-        keyOf: ([row]) => this.#keyOf(row as Row),
-        recordsOf: (key) => this.#partitions.get(key) ?? [],
-        drop: (key) => this.#partitions.delete(key),
-      },
+      keyOf: groups.keyOf,
+      // Each row would load the only partition again.
+      groups: options.partitionBy.length === 0 ? undefined : groups,
     });
   }
 

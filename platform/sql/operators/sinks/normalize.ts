@@ -4,7 +4,7 @@
 import { areRowsEqual, keyOfColumns, type RowKey } from "../base/keys.ts";
 import { isRemoval, type Row, type RowFunction, type RowKind, rowKinds } from "../base/row.ts";
 import { SingleInput } from "../base/row-operator.ts";
-import { onePerKey } from "../state/groups-on-disk.ts";
+import { onePerKey } from "../state/record-groups.ts";
 import { KeyedRow } from "../state/rows-by-key.ts";
 import { StateTable } from "../state/state-table.ts";
 

@@ -2,8 +2,8 @@
 // only the records that have changed since the last one.
 import { ByteReader, ByteWriter, MalformedMessage } from "@blumfeld/core/base";
 import { ChangeList, type StateChange, type StateReader } from "@blumfeld/state";
+import { groupIndexPrefix, idOf, recordKey, recordKeyBytes, tablePrefix } from "./record-keys.ts";
 import type { StateOwner } from "./state-table.ts";
-import { GroupReader, groupEntries, groupKeys, idOf, recordKey, recordKeyBytes } from "./stored-groups.ts";
 import { type ObjectForms, readValue, writeValue } from "./value-codec.ts";
 
 /** The values of records are encoded into buffers of this size. Each new buffer costs more time than encoding a record. */
@@ -57,15 +57,13 @@ export function* stateChangeBlocks(
     for (const [table, records] of tables.entries()) {
       if (table < firstTable) continue;
       const pauses = records.takeChanges((id, values) => {
-        if (values !== null) writeValue(writer, values, forms);
-        const value = values === null ? null : writer.finishContiguous();
-        return block.add({ key: recordKey(number, table, id), value });
+        const key = recordKey(number, table, id);
+        if (values === null || Buffer.isBuffer(values)) return block.add({ key, value: values });
+        writeValue(writer, values, forms);
+        return block.add({ key, value: writer.finishContiguous() });
       });
       for (const _pause of pauses) yield* block.take();
-      for (const key of records.takeOutdatedGroups()) if (block.add({ key, value: null })) yield* block.take();
-      const groups = records.takeGroupChanges();
-      if (groups !== null)
-        for (const entry of groupEntries(groups, number, table)) if (block.add(entry)) yield* block.take();
+      for (const key of records.takeOutdatedKeys()) if (block.add({ key, value: null })) yield* block.take();
     }
   }
   if (!block.isEmpty) yield* block.take();
@@ -88,36 +86,43 @@ export function sendHeldBack(operators: readonly { sendHeldBack(): boolean }[]):
   return hasSent;
 }
 
-/**
- * Allows the operators to have more state than fits into memory. What they do not use is only in `store`, so `store` must have all changes before the next row
- * comes. Call this before `restoreStates`, with the same `numberOf` as in calls of `takeStateChanges`.
- */
-export function keepStatesOnDisk(
-  operators: readonly StateOwner[],
-  store: StateReader,
-  forms: ObjectForms,
-  numberOf: (index: number) => number = (index) => index,
-): void {
-  for (const [index, { tables }] of operators.entries())
-    for (const [table, records] of tables.entries())
-      if (records.hasGroups) records.keepOnDisk(new GroupReader(store, forms, numberOf(index), table));
-}
+/** `restoreSteps` yields after records with this many bytes. */
+const restoredBytesPerStep = 32 * 1024;
 
-/** Loads the saved state into operators that were just created. The number of an operator in the keys of the store must be its index in `operators`. */
-export function restoreStates(
+/**
+ * Loads the saved state into operators that were just created. The number of an operator in the keys of the store must be its index in `operators`.
+ *
+ * Yields now and then, so that the caller can evict tables. It must then evict these once more at the end, because a group must not be divided between the
+ * memory and the disk.
+ */
+export function* restoreSteps(
   operators: readonly StateOwner[],
   store: Pick<StateReader, "prefix">,
   forms: ObjectForms,
-): void {
+): Generator<void, void> {
+  let bytes = 0;
   for (const [operator, { tables }] of operators.entries())
     for (const [table, records] of tables.entries()) {
-      if (records.isRestored) continue;
-      if (!records.isOnDisk) records.onGroupsOutdated(groupKeys(store, operator, table));
-      for (const { key, value } of store.prefix(recordKey(operator, table, 0).subarray(0, 3))) {
+      // The index would be wrong after the next checkpoint, and an earlier release would trust it.
+      records.onKeysOutdated(keysOf(store, groupIndexPrefix(operator, table)));
+      for (const { key, value } of store.prefix(tablePrefix(operator, table))) {
         if (key.length !== recordKeyBytes)
           throw new MalformedMessage(`a key of ${key.length} bytes in the state of a query`);
         const values = readValue(new ByteReader(value), forms) as readonly unknown[];
         records.restore({ id: idOf(key), values });
+        bytes += value.length;
+        if (bytes < restoredBytesPerStep) continue;
+        bytes = 0;
+        yield;
       }
     }
+}
+
+/** Like `restoreSteps`, without pauses. */
+export function restoreStates(...given: Parameters<typeof restoreSteps>): void {
+  for (const _step of restoreSteps(...given));
+}
+
+function* keysOf(store: Pick<StateReader, "prefix">, prefix: Buffer): Generator<Buffer, void> {
+  for (const { key } of store.prefix(prefix)) yield key;
 }

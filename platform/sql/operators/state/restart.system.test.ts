@@ -12,7 +12,6 @@ import {
   type JoinSideOptions,
   KeepFirstByTime,
   KeepLastOfKey,
-  keepStatesOnDisk,
   Match,
   plainOnly,
   type Row,
@@ -22,6 +21,7 @@ import {
   restoreStates,
   rowKindNames,
   rowKinds,
+  ScratchStore,
   SemiJoin,
   SessionAggregate,
   Sort,
@@ -264,15 +264,13 @@ function run(
   };
   const store = new MemoryStore();
   let life = 0;
+  let isEvicted = false;
+  const scratch = new ScratchStore(new MemoryStore(), plainOnly);
   const open = (): RowOperator => {
-    const opened = create();
-    if (isOnDisk(life++)) keepStatesOnDisk([opened], store, plainOnly);
-    return opened;
+    isEvicted = isOnDisk(life++);
+    return create();
   };
-  const save = (): void => {
-    store.write(takeStateChanges([operator], plainOnly));
-    for (const table of operator.tables) table.dropUnused();
-  };
+  const save = (): void => store.write(takeStateChanges([operator], plainOnly));
   let operator = open();
   operator.output = output;
   for (const [at, [number, second, row]] of items.entries()) {
@@ -280,6 +278,8 @@ function run(
     const input = number % inputs.length;
     if (row !== undefined) inputs[input]!.onRow(second as RowKind, row);
     else inputs[input]!.onWatermark(second);
+    if (isEvicted && at % 3 === 0)
+      for (const table of operator.tables) if (table.isEvictable) Array.from(table.evict(scratch));
     if (restarts.size > 0 && at % 7 === 0) save();
     if (!restarts.has(at)) continue;
     save();

@@ -1,8 +1,8 @@
 // State with one row for each key, which a changed query can take over even if it reads other columns.
 import type { RowKey } from "../base/keys.ts";
 import type { Row, RowFunction } from "../base/row.ts";
-import { onePerKey } from "./groups-on-disk.ts";
-import { type StateOwner, StateRecord, StateTable } from "./state-table.ts";
+import { onePerKey } from "./record-groups.ts";
+import { type RecordMaker, type StateOwner, StateRecord, StateTable } from "./state-table.ts";
 
 /** The lists of columns that stored rows have. Each stored row has the number of its list. */
 export class RowLayouts {
@@ -49,14 +49,22 @@ interface RowsByKeyOptions {
 export class RowsByKey {
   readonly inMemory = new Map<RowKey, KeyedRow>();
   readonly #state: StateTable<KeyedRow>;
+  readonly #make: RecordMaker<KeyedRow>;
 
   constructor(owner: StateOwner, { keyOf, layouts, mayBeOnDisk, ttlMs }: RowsByKeyOptions) {
     const rows = this.inMemory;
-    const rowOf = ([row, layout]: readonly unknown[]): Row => layouts.toCurrent(row as Row, layout as number);
+    /** A row that lacks columns is saved as it was stored, because its missing values would become nulls. */
+    const storedAs = new WeakMap<Row, readonly unknown[]>();
+    const rowOf = (values: readonly unknown[]): Row => {
+      const row = layouts.toCurrent(values[0] as Row, values[1] as number);
+      if (row !== values[0]) storedAs.set(row, values);
+      return row;
+    };
+    this.#make = (values) => new KeyedRow(rowOf(values));
     this.#state = new StateTable<KeyedRow>(owner, {
       ttlMs,
       all: () => rows.values(),
-      save: ({ row }) => [row, layouts.current],
+      save: ({ row }) => storedAs.get(row) ?? [row, layouts.current],
       load(values) {
         const record = new KeyedRow(rowOf(values));
         rows.set(keyOf(record.row), record);
@@ -93,14 +101,12 @@ export class RowsByKey {
 
   /** Deletes all rows, and calls `take` with each. */
   clear(take: (row: Row) => void): void {
-    const remove = (key: RowKey): void => {
-      // A row that expires while a large table is cleared is still a row.
-      const row = this.#record(key)?.row;
-      this.delete(key);
-      if (row !== undefined) take(row);
-    };
-    for (const key of this.#state.storedGroups()) remove(key);
-    for (const key of [...this.inMemory.keys()]) remove(key);
+    // A row that expires while a large table is cleared is still a row.
+    for (const record of this.#state.everywhere(this.#make)) {
+      this.#state.remove(record);
+      take(record.row);
+    }
+    this.inMemory.clear();
   }
 
   #record(key: RowKey): KeyedRow | undefined {

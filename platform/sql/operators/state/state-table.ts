@@ -1,14 +1,9 @@
 // The state that an operator must not lose in a restart: a list of records, such as groups or waiting rows. The operator itself holds the records in memory, in
-// the form that is fastest for its work. The table only knows which of them have changed, so that a snapshot writes no others. If the state is larger than the
-// memory, some operators have only a part of their records in memory: see groups-on-disk.ts.
+// the form that is fastest for its work. The table knows which of them have changed, so that a snapshot writes no others. When memory is short, the job evicts
+// the records of a table to disk, and they come back when a row needs them: see evicted-records.ts.
 import type { RowKey } from "../base/keys.ts";
-import {
-  type GroupChanges,
-  GroupsOnDisk,
-  type RecordGroups,
-  type StoredGroups,
-  type StoredRecord,
-} from "./groups-on-disk.ts";
+import { type EvictedRecord, EvictedRecords, type ScratchStore, type StoredRecord } from "./evicted-records.ts";
+import type { RecordGroups } from "./record-groups.ts";
 import { type GaugeOptions, StateGauge } from "./state-gauge.ts";
 
 /** The smallest part of an operator's state that is saved: a snapshot writes all of its values or none. */
@@ -18,7 +13,7 @@ export abstract class StateRecord {
    * any more.
    */
   id = -1;
-  /** The number of the snapshot that will write the last change of the record. */
+  /** The number of the snapshot that will write the last change of the record, or `staysOnDisk`. */
   changedFor = 0;
   /** When the record was last changed, by the wall clock. Set only if the table has a time to live. */
   writtenAt = 0;
@@ -35,7 +30,7 @@ export interface StateTableOptions<Entry extends StateRecord> {
    * Makes a record from its saved values, and adds it to the operator's memory. Called for one record after the other, in the order in which they were first
    * added.
    */
-  load(values: readonly unknown[]): Entry;
+  load(values: readonly unknown[], id: number): Entry;
   /**
    * Returns the key of the rows that a record was made from, given the values of `save`. With it, a restored job gives each record to the subtask that gets
    * these rows. Default: the record's group.
@@ -46,7 +41,7 @@ export interface StateTableOptions<Entry extends StateRecord> {
   /** Removes an expired record from the operator's memory. Needed only with a time to live. */
   forget?(record: Entry): void;
   /** If this is set, the operator must call `use` with a group before it looks for the group's records. If it is not set, all records are always in memory. */
-  readonly groups?: RecordGroups<Entry>;
+  readonly groups?: RecordGroups | undefined;
   /** How the records' memory is estimated. Default: by the values of `save`, which must then be fast and never throw. */
   readonly memory?: Partial<GaugeOptions<Entry>>;
 }
@@ -59,10 +54,19 @@ export interface StateOwner {
 }
 
 /**
- * Receives a state record that has changed since the last snapshot. `values` is null if the record was removed. Returns
- * whether to pause after this record.
+ * Receives a state record that has changed since the last snapshot. `values` is null if the record was removed, and a
+ * buffer if it is encoded already. Returns whether to pause after this record.
  */
-export type ChangeTaker = (id: number, values: readonly unknown[] | null) => boolean;
+export type ChangeTaker = (id: number, values: readonly unknown[] | Buffer | null) => boolean;
+
+/** Makes a record from its saved values, without adding it to the operator's memory. */
+export type RecordMaker<Entry> = (values: readonly unknown[]) => Entry;
+
+/** Marks a record that was read from the disk without leaving it. Its changes are written there at once. */
+const staysOnDisk = -1;
+
+/** `evict` yields after this many records. */
+const evictedPerStep = 256;
 
 /**
  * When the list of changed records reaches this length, removed records are taken out of it. This is repeated whenever the list has doubled its length since.
@@ -87,16 +91,13 @@ export class StateTable<Entry extends StateRecord> {
   #changed: Entry[] = [];
   #changedMax = changedMin;
   #removedIds: number[] = [];
-  /** Knows which groups of records are in memory, and reads the others from the state store. Null: all records are in memory. */
-  #disk: GroupsOnDisk<Entry> | null = null;
+  /** Null until the first eviction. */
+  #evicted: EvictedRecords | null = null;
   #countOnDisk = 0;
-  /**
-   * Keys that the next snapshot removes from the store. An earlier run of the job has stored groups of records under them. This run has all records in memory,
-   * and does not need them.
-   */
-  #outdated: readonly Buffer[] = [];
-  /** The id at which `sweepDisk` goes on, and how many records there were when it began. Null: it has looked at all records. */
-  #sweep: { readonly from: number; readonly count: number } | null = null;
+  /** Keys that an earlier release has stored for this table, and that the next snapshot removes from the store. */
+  #outdated: Iterable<Buffer> = [];
+  /** The key at which `sweepDisk` goes on, and how many records there were when it began. Null: it has looked at all records. */
+  #sweep: { readonly from?: Buffer; readonly count: number } | null = null;
   /** When `sweepDisk` was last called. */
   #sweptAt: number | null = null;
 
@@ -120,53 +121,25 @@ export class StateTable<Entry extends StateRecord> {
     return this.#count;
   }
 
-  /**
-   * How many records are in memory. The records are divided into groups, such as the rows with the same join key, and a group takes memory even if it is empty.
-   * So if more groups than records are in memory, this is the number of groups.
-   */
   get countInMemory(): number {
-    return Math.max(this.#count - this.#countOnDisk, this.#disk?.countInUse ?? 0);
+    return this.#count - this.#countOnDisk;
   }
 
-  /** Whether the records of this table are divided into groups. Only then can `keepOnDisk` be called. */
-  get hasGroups(): boolean {
+  /** Whether the records of this table are divided into groups. Only then can `evict` be called. */
+  get isEvictable(): boolean {
     return this.#options.groups !== undefined;
   }
 
-  /** Whether the groups of rows are kept on disk, and are in memory only while they are in use. */
-  get isOnDisk(): boolean {
-    return this.#disk !== null;
-  }
-
-  /** Whether this state table needs no `restore`, because it reads its records from the store when it needs them. */
-  get isRestored(): boolean {
-    return this.#disk !== null && this.#disk.stored.last !== null;
+  get hasRecordsOnDisk(): boolean {
+    return this.#countOnDisk > 0;
   }
 
   get hasTimeToLive(): boolean {
     return this.#options.ttlMs > 0;
   }
 
-  /**
-   * Keeps the records on disk from now on. They are divided into groups, such as the rows with the same join key, and only the groups that were used lately are
-   * also in memory. Call this before the first row.
-   */
-  keepOnDisk(stored: StoredGroups): void {
-    this.#disk = new GroupsOnDisk(this.#options.groups!, stored);
-    if (stored.last === null) return;
-    const { count, nextId } = stored.last;
-    this.#count = count;
-    this.#countOnDisk = count;
-    this.#nextId = nextId;
-    this.#firstNewId = nextId;
-    this.#snapshot = 1;
-  }
-
-  /**
-   * Call this if the job kept this table's records on disk, divided into groups, before it was restarted, and keeps all of them in memory now. `keys`: the keys
-   * of the store's entries about these groups. The next snapshot deletes these entries, because nothing needs them any more.
-   */
-  onGroupsOutdated(keys: readonly Buffer[]): void {
+  /** Makes the next snapshot delete these keys from the store. */
+  onKeysOutdated(keys: Iterable<Buffer>): void {
     this.#outdated = keys;
   }
 
@@ -182,27 +155,60 @@ export class StateTable<Entry extends StateRecord> {
     return keyOf === undefined ? groups!.keyOf(own) : keyOf(own);
   }
 
-  /** Loads the records of a group, such as the rows with the same join key, if they are on disk and not in memory. */
+  /** Loads the records of a group, such as the rows of a Top-N's partition, if they are on disk. */
   use(group: RowKey): void {
-    if (this.#disk === null) return;
-    const records = this.#disk.use(group);
-    if (records !== null) for (const record of records) this.#load(record);
+    if (this.#countOnDisk === 0) return;
+    const groups = this.#options.groups!;
+    if (groups.isInMemory(group)) return;
+    if (groups.memberOf === undefined) return this.#takeBack(this.#evicted!.find(group));
+    for (const record of [...this.#evicted!.of(group)].sort((one, other) => one.id - other.id)) this.#takeBack(record);
   }
 
-  /** The groups of the records that the last checkpoint has stored on disk. A group may be named several times. */
-  *storedGroups(): Generator<RowKey> {
-    for (let from = 0; this.#disk !== null; ) {
-      const records = this.#disk.stored.from(from, sweptMin);
-      for (const { values } of records) yield this.#options.groups!.keyOf(values.slice(1));
-      if (records.length < sweptMin) return;
-      from = records.at(-1)!.id + 1;
+  /** Loads one record of a group if it is on disk. The group's other records stay where they are. */
+  useMember(group: RowKey, member: RowKey): void {
+    if (this.#countOnDisk > 0) this.#takeBack(this.#evicted!.find(group, member));
+  }
+
+  /** Reads those records of a group that are on disk, and leaves them there. `change` and `remove` work for them too. */
+  *onDisk(group: RowKey, make: RecordMaker<Entry>): Generator<Entry, void> {
+    if (this.#countOnDisk > 0) for (const record of this.#evicted!.of(group)) yield this.#made(record, make);
+  }
+
+  /** Returns all records, wherever they are. The operator may remove them in the loop. */
+  *everywhere(make: RecordMaker<Entry>): Generator<Entry, void> {
+    if (this.#countOnDisk > 0) for (const record of this.#evicted!.all()) yield this.#made(record, make);
+    yield* this.#options.all();
+  }
+
+  /** Removes all records. Call this at the end of the input: the space on disk is only freed when the run ends. */
+  clear(): void {
+    if (this.#snapshot > 0) {
+      for (const record of this.#options.all()) this.remove(record);
+      if (this.#countOnDisk > 0) for (const record of this.#evicted!.all()) this.#removeFromDisk(record);
+    } else this.#evicted = null;
+    this.#options.groups?.clear();
+    this.#count = 0;
+    this.#countOnDisk = 0;
+    this.gauge.forgetSamples();
+  }
+
+  /** Moves all records from the memory to the disk. Yields now and then. The operator must not work until the generator has ended. */
+  *evict(scratch: ScratchStore): Generator<void, void> {
+    const { all, groups, save } = this.#options;
+    this.#evicted ??= new EvictedRecords(scratch, groups!);
+    let count = 0;
+    for (const record of all()) {
+      const { changedFor, id, writtenAt } = record;
+      if (id < 0) continue;
+      // The first snapshot writes all records anyway.
+      const isChanged = this.#snapshot > 0 && (changedFor === this.#snapshot || id >= this.#firstNewId);
+      this.#evicted.put(id, writtenAt, save(record), isChanged);
+      if (++count % evictedPerStep === 0) yield;
     }
-  }
-
-  /** Frees the memory of groups that were not used lately. All changes must have been stored before. */
-  dropUnused(): void {
-    if (this.#disk === null) return;
-    this.#countOnDisk += this.#disk.dropUnused();
+    groups!.clear();
+    this.#countOnDisk += count;
+    this.#changed = [];
+    this.#changedMax = changedMin;
     this.gauge.forgetSamples();
   }
 
@@ -213,13 +219,14 @@ export class StateTable<Entry extends StateRecord> {
     if (this.hasTimeToLive) record.writtenAt = this.#owner.host.now();
     record.changedFor = this.#snapshot;
     if (this.#snapshot > 0) this.#note(record);
-    this.#disk?.onMember(this.#options.save(record));
     this.gauge.onAdded(record);
   }
 
   /** Called after the operator has changed a record, so that the next snapshot writes it. */
   change(record: Entry): void {
     if (this.hasTimeToLive) record.writtenAt = this.#owner.host.now();
+    if (record.changedFor === staysOnDisk)
+      return this.#evicted!.put(record.id, record.writtenAt, this.#options.save(record), this.#snapshot > 0);
     this.gauge.onChanged(record);
     if (record.changedFor === this.#snapshot) return;
     record.changedFor = this.#snapshot;
@@ -228,10 +235,24 @@ export class StateTable<Entry extends StateRecord> {
 
   remove(record: Entry): void {
     if (record.id < 0) return;
-    this.#count--;
-    this.#disk?.onMember(this.#options.save(record));
-    if (this.#snapshot > 0 && record.id < this.#firstNewId) this.#removedIds.push(record.id);
+    const { id } = record;
+    if (record.changedFor !== staysOnDisk) this.#onRemoved(id);
+    else this.#removeFromDisk({ id, key: this.#evicted!.keyOf(this.#options.save(record), id) });
     record.id = -1;
+  }
+
+  #removeFromDisk({ id, key }: Pick<EvictedRecord, "id" | "key">): void {
+    this.#evicted!.delete(key);
+    this.#countOnDisk--;
+    this.#onRemoved(id);
+  }
+
+  #onRemoved(id: number): void {
+    this.#count--;
+    if (this.#snapshot === 0) return;
+    const isStored = id < this.#firstNewId;
+    if (this.#evicted !== null) this.#evicted.onRemoved(id, isStored);
+    else if (isStored) this.#removedIds.push(id);
   }
 
   /** Whether the record's time to live is over. The operator must then ignore the record. */
@@ -258,40 +279,30 @@ export class StateTable<Entry extends StateRecord> {
    * within one time to live. When the last record has been reached, only a call with `isFirst` begins again with the first one.
    */
   sweepDisk(isFirst: boolean): void {
-    if (this.#disk === null || !this.hasTimeToLive) return;
-    const { groups, ttlMs } = this.#options;
+    if (this.#countOnDisk === 0 || !this.hasTimeToLive) return;
+    const { ttlMs } = this.#options;
     const now = this.#owner.host.now();
     const passedMs = now - (this.#sweptAt ?? now);
     this.#sweptAt = now;
-    if (isFirst) this.#sweep ??= { from: 0, count: this.#count };
+    if (isFirst) this.#sweep ??= { count: this.#countOnDisk };
     if (this.#sweep === null) return;
     const { count, from } = this.#sweep;
-    const countMax = Math.max(sweptMin, Math.ceil(count * Math.min(passedMs / ttlMs, 1)));
-    const records = this.#disk.stored.from(from, countMax);
-    this.#sweep = records.length < countMax ? null : { from: records.at(-1)!.id + 1, count };
-    for (const { values } of records) {
-      const [writtenAt, ...own] = values;
-      if (now - (writtenAt as number) < ttlMs) continue;
-      const group = groups!.keyOf(own);
-      this.use(group);
-      for (const record of [...groups!.recordsOf(group)]) this.#end(record);
+    let leftCount = Math.max(sweptMin, Math.ceil(count * Math.min(passedMs / ttlMs, 1)));
+    this.#sweep = null;
+    for (const record of this.#evicted!.all(from)) {
+      if (leftCount-- === 0) {
+        this.#sweep = { from: record.key, count };
+        return;
+      }
+      if (now - (record.values[0] as number) >= ttlMs) this.#removeFromDisk(record);
     }
   }
 
-  /**
-   * Returns the keys of entries that the next snapshot must remove from the state store. They are from an earlier run of the job, which kept its records on
-   * disk, in groups such as the rows with the same join key. The present run keeps all records in memory and does not need these entries.
-   */
-  takeOutdatedGroups(): readonly Buffer[] {
+  /** Returns the keys that `onKeysOutdated` has got, once. */
+  takeOutdatedKeys(): Iterable<Buffer> {
     const outdated = this.#outdated;
     this.#outdated = [];
     return outdated;
-  }
-
-  /** For a table on disk: each group that has changed, with its present records. Null: the table is in memory, and `takeChanges` returns its changes. */
-  takeGroupChanges(): GroupChanges | null {
-    if (this.#disk === null) return null;
-    return { size: { count: this.#count, nextId: this.#nextId }, groups: this.#disk.takeChanges() };
   }
 
   /**
@@ -301,6 +312,9 @@ export class StateTable<Entry extends StateRecord> {
   *takeChanges(take: ChangeTaker): Generator<void, void> {
     const changed = this.#snapshot === 0 ? this.#options.all() : this.#changed;
     for (const id of this.#removedIds) if (take(id, null)) yield;
+    // A record that has come back from the disk may have a later change in memory, so the disk's come first.
+    const onDisk = this.#snapshot === 0 ? this.#evicted?.encoded() : this.#evicted?.takeChanges();
+    for (const [id, value] of onDisk ?? []) if (take(id, value)) yield;
     for (const record of changed)
       if (record.id >= 0 && take(record.id, [record.writtenAt, ...this.#options.save(record)])) yield;
     this.#changed = [];
@@ -313,25 +327,33 @@ export class StateTable<Entry extends StateRecord> {
   /** Loads a saved record. Must be called in the order of the ids. */
   restore(stored: StoredRecord): void {
     this.#count++;
-    this.#countOnDisk++;
     this.#load(stored);
     this.#snapshot = 1;
     this.#nextId = stored.id + 1;
     this.#firstNewId = this.#nextId;
-    if (this.#disk === null) return;
-    const [, ...own] = stored.values;
-    this.#disk.use(this.#options.groups!.keyOf(own));
-    this.#disk.onMember(own);
+  }
+
+  #takeBack(record: EvictedRecord | null): void {
+    if (record === null) return;
+    this.#evicted!.delete(record.key);
+    this.#countOnDisk--;
+    this.#load(record);
   }
 
   #load({ id, values }: StoredRecord): void {
-    const [writtenAt, ...own] = values;
-    const record = this.#options.load(own);
-    this.#countOnDisk--;
+    const record = this.#options.load(values.slice(1), id);
     record.id = id;
-    record.writtenAt = writtenAt as number;
+    record.writtenAt = values[0] as number;
     record.changedFor = 0;
     this.gauge.onAdded(record);
+  }
+
+  #made({ id, values }: StoredRecord, make: RecordMaker<Entry>): Entry {
+    const record = make(values.slice(1));
+    record.id = id;
+    record.writtenAt = values[0] as number;
+    record.changedFor = staysOnDisk;
+    return record;
   }
 
   /**

@@ -74,6 +74,7 @@ export class SessionAggregate extends SingleInput {
   }
 
   override onRow(kind: RowKind, row: Row): void {
+    if (this.backlog.isPaused) return this.holdRow(kind, row);
     const { aggregates, gapMs, groupBy, timeOf, zone } = this.#options;
     const time = timeOf(row);
     if (time === null) return this.drop("nullTime");
@@ -107,14 +108,19 @@ export class SessionAggregate extends SingleInput {
   }
 
   protected override advance(time: number): void {
+    if (this.#due.isDue(time)) this.release(this.#closeUntil(time), time);
+    else super.advance(time);
+  }
+
+  *#closeUntil(time: number): Generator<void, void> {
     for (const { time: dueAt, what: session } of this.#due.takeUntil(time)) {
       if (session.id < 0) continue;
       const closesAt = this.#options.zone.closesAt(session.end);
       // More rows have come since the session was added to the queue, so it ends later.
       if (closesAt > dueAt) this.#due.add(closesAt, session);
       else this.#send(session);
+      yield;
     }
-    super.advance(time);
   }
 
   #keep(session: Session): void {

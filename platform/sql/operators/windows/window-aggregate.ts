@@ -80,6 +80,7 @@ export class WindowAggregate extends SingleInput {
   }
 
   override onRow(kind: RowKind, row: Row): void {
+    if (this.backlog.isPaused) return this.holdRow(kind, row);
     const { aggregates, groupBy, timeOf, windows, zone } = this.#options;
     const time = timeOf(row);
     if (time === null) return this.drop("nullTime");
@@ -108,8 +109,12 @@ export class WindowAggregate extends SingleInput {
   }
 
   protected override advance(time: number): void {
-    for (const { what: window } of this.#due.takeUntil(time)) this.#close(window);
-    super.advance(time);
+    if (this.#due.isDue(time)) this.release(this.#closeUntil(time), time);
+    else super.advance(time);
+  }
+
+  *#closeUntil(time: number): Generator<void, void> {
+    for (const { what: window } of this.#due.takeUntil(time)) yield* this.#close(window);
   }
 
   /** Whether any window that contains this slice is not closed yet. A slice is a stretch of time from which windows are made. */
@@ -143,7 +148,7 @@ export class WindowAggregate extends SingleInput {
     return slice;
   }
 
-  #close({ end, slices }: OpenWindow): void {
+  *#close({ end, slices }: OpenWindow): Generator<void, void> {
     const { aggregates, hasOwnStart, retracts, windows, zone } = this.#options;
     this.#open.delete(end);
     const ordered = [...slices].sort((one, other) => one - other);
@@ -157,6 +162,7 @@ export class WindowAggregate extends SingleInput {
       for (let call = 0; call < aggregates.calls.length; call++) row.push(aggregates.result(accumulators, call));
       row.push(ownStart, end, closesAt);
       this.output.onRow(rowKinds.insert, row);
+      yield;
     }
     for (const slice of ordered) if (windows.endsOf(slice).at(-1) === end) this.#removeSlice(slice);
   }

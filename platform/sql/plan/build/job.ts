@@ -362,6 +362,7 @@ class JobBuilder {
         return [...ofSteps, ...applied.map(({ shape }) => shape)];
       },
       clockMs,
+      canPause: true,
       ...(lookUps.length === 0 ? {} : { onWaiting: callsClock }),
       start() {
         for (const { operator } of applied) operator.start();

@@ -1,15 +1,7 @@
 // What a step needs to make its operator: functions that compute its expressions, and whether the next step wants the old rows of updates.
 
 import { type AggregateCall, compile, type RunContext, type TypedExpression } from "../../expressions/index.ts";
-import {
-  Aggregates,
-  Calc,
-  KeepFinalRows,
-  keyOfRow,
-  projection,
-  type RowFunction,
-  type RowOrder,
-} from "../../operators/index.ts";
+import { Aggregates, Calc, FinalRows, projection, type RowFunction, type RowOrder } from "../../operators/index.ts";
 import { type Comparer, comparerOf } from "../../values/index.ts";
 import type { Row, Value } from "../../values/value.ts";
 import type { PlanColumn } from "../base/column.ts";
@@ -71,8 +63,8 @@ export class OperatorContext {
   }
 
   /** Makes an operator that collects all changes, and sends the rows that are left at the end of the input. */
-  settle(): KeepFinalRows {
-    return new KeepFinalRows(keyOfRow);
+  settle(): FinalRows {
+    return new FinalRows();
   }
 
   aggregates(calls: readonly AggregateCall[], retracts: boolean): Aggregates {

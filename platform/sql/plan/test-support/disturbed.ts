@@ -16,13 +16,14 @@ const withDefaults = (each: GoldenCase): GoldenCase => ({
 
 /** The case in each of these ways, by name. */
 export function disturbedCases(each: GoldenCase, newStore?: NewStore): readonly (readonly [way: string, GoldenCase])[] {
-  // A job in batch mode has no checkpoints, and so no state on disk either.
-  if (each.mode === "batch") return [];
+  const onDisk = ["on disk", { ...each, checkpoints: { restarts: false, isOnDisk: true } }] as const;
+  // A job in batch mode has no checkpoints.
+  if (each.mode === "batch") return [onDisk];
   const plain = withDefaults(each);
   const isTuned = !isDeepStrictEqual(plain.config, each.config ?? {});
   return [
     ["with restarts", { ...each, checkpoints: { restarts: true, isOnDisk: false } }],
-    ["on disk", { ...each, checkpoints: { restarts: false, isOnDisk: true } }],
+    onDisk,
     ["on disk with restarts", { ...each, checkpoints: { restarts: true, isOnDisk: true, newStore } }],
     ...(isTuned ? [["with default settings", plain] as const] : []),
   ];

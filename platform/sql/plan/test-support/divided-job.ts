@@ -74,7 +74,10 @@ export class DividedJob implements TestJob {
   };
 
   #restore(store: Pick<StateReader, "prefix"> | null): void {
-    const shares = divideState(dividedOf(this.#jobs[0]!), store);
+    const steps = divideState(dividedOf(this.#jobs[0]!), store);
+    let step = steps.next();
+    while (step.done !== true) step = steps.next();
+    const shares = step.value;
     for (const [index, job] of this.#jobs.entries()) if (index > 0) restoreShare(dividedOf(job), shares[index]!);
   }
 

@@ -47,8 +47,8 @@ export interface GoldenCase extends GoldenAnswer {
   /** Before the input item with this index, the job is stopped with a savepoint, and a new one is started from it. */
   readonly restoreAt?: number;
   /**
-   * A checkpoint is taken before each input item. `restarts`: a new job continues from it. `isOnDisk`: all records that
-   * can leave the memory then do so. `newStore`: makes an empty store in files, and returns a function that opens it. At
+   * What happens before each input item. `restarts`: a new job continues from a checkpoint. `isOnDisk`: all records that
+   * can leave the memory do so, and operators pause after each row. `newStore`: makes an empty store in files, and returns a function that opens it. At
    * each restart it is opened again without having been closed, as after a kill. Default: a store in memory.
    */
   readonly checkpoints?: {

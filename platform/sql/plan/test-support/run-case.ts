@@ -4,13 +4,15 @@ import { MemoryStore } from "@blumfeld/state";
 import { SqlError } from "../../errors.ts";
 import type { PlannedSource } from "../../jobs/runnable-plan.ts";
 import {
+  Backlogs,
   endOfInput,
   isRemoval,
-  keepStatesOnDisk,
   RowError,
   type RowInput,
   type RowKind,
+  ScratchStore,
   type SplitMark,
+  sendHeldBack,
 } from "../../operators/index.ts";
 import { parseScript } from "../../syntax/index.ts";
 import type { Statement } from "../../syntax/statements.ts";
@@ -202,17 +204,23 @@ function runPlan(
   let store = openStore?.() ?? new MemoryStore();
   const marks = new Map<string, SplitMark>();
   const idleTables = new Set<string>();
+  // The recorded savepoints are Flink's, which have no watermarks of splits.
   const begin = () => {
-    // The recorded savepoints are Flink's, which have no watermarks of splits.
     const begun = open(session, create, outputs, checkpoints === undefined ? new Map() : marks);
-    if (checkpoints?.isOnDisk) keepStatesOnDisk(begun.job.operators!, store, valueForms);
+    if (checkpoints?.isOnDisk) for (const { backlog } of begun.job.operators!) backlog.all = backlogs;
     return begun;
   };
+  const backlogs = new Backlogs(1);
+  const catchUp = (): void => {
+    for (evictAll(running.job, scratch); !backlogs.isEmpty; evictAll(running.job, scratch)) backlogs.resumeNext();
+  };
+  const scratch = new ScratchStore(new MemoryStore(), valueForms);
   let running = begin();
   for (const output of outputs) output.item = running.sources.size === 0 ? null : 0;
   running.job.start();
   for (const [index, [table, item]] of input.entries()) {
-    if (index === restoreAt || checkpoints !== undefined) running.job.snapshot(store);
+    if (checkpoints?.isOnDisk) catchUp();
+    if (index === restoreAt || checkpoints?.restarts) running.job.snapshot(store);
     if (index === restoreAt || checkpoints?.restarts) {
       store.commit();
       store = openStore?.() ?? store;
@@ -222,7 +230,8 @@ function runPlan(
         for (const idle of idleTables) running.sources.get(idle)?.split.onIdle(true);
         running.job.onClock();
       }
-    } else if (checkpoints?.isOnDisk) dropAllUnused(running.job);
+      if (checkpoints?.isOnDisk) catchUp();
+    }
     if (item[0] === "idle") idleTables.add(table);
     else if (item[0] === "active") idleTables.delete(table);
     for (const output of outputs) output.item = index;
@@ -236,11 +245,13 @@ function runPlan(
     split.onWatermark(endOfInput);
     source.end();
   }
+  if (checkpoints?.isOnDisk) catchUp();
 }
 
-/** A group leaves the memory when it was not used since the call before, so this takes two calls. */
-function dropAllUnused({ operators }: TestJob): void {
-  for (const table of operators!.flatMap(({ tables }) => [...tables, ...tables])) table.dropUnused();
+function evictAll({ operators }: TestJob, scratch: ScratchStore): void {
+  sendHeldBack(operators!);
+  for (const { backlog, tables } of operators!)
+    for (const table of tables) if (table.isEvictable && !backlog.isInMiddle) Array.from(table.evict(scratch));
 }
 
 /** `marks` has the watermark of each table from the job before. */

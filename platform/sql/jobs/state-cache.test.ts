@@ -1,0 +1,128 @@
+// Tests whole jobs whose state is larger than their cache, and whose rows make many rows.
+import { MemoryDisk } from "@blumfeld/host/disk";
+import { systemHeap, systemTimers } from "@blumfeld/host/process";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { type Connector, type Sink, sinkOnly } from "../connectors/connector.ts";
+import { type Row, rowKinds } from "../operators/index.ts";
+import { SqlEngine } from "../session/engine.ts";
+import { plainEngine } from "../session/test-support/plain-engine.ts";
+import { ScratchFolder } from "./scratch-folder.ts";
+
+const numbers = (name: string, count: number): string => `CREATE TABLE ${name} (n INT) WITH ('connector' = 'datagen',
+  'rows-per-second' = '100000000', 'fields.n.kind' = 'sequence', 'fields.n.start' = '1', 'fields.n.end' = '${count}')`;
+const upTo = (count: number): number[] => Array.from({ length: count }, (_, at) => at + 1);
+const count = 6000;
+
+/** The heap seems to have room for a few hundred records. */
+function useSmallHeap(): void {
+  const spies = [
+    vi.spyOn(systemHeap, "bytesMax", "get").mockReturnValue(2 ** 21),
+    vi.spyOn(systemHeap, "usedBytes").mockReturnValue(0),
+  ];
+  onTestFinished(() => {
+    for (const spy of spies) spy.mockRestore();
+  });
+}
+
+async function rowsOf(query: string, disk: MemoryDisk, rowCount = count): Promise<Row[]> {
+  const engine = plainEngine({ disk });
+  const runner = engine.openRunner(
+    new Map(Object.entries({ "execution.runtime-mode": "batch", "io.tmp.dirs": "tmp" })),
+  );
+  try {
+    await runner.execute(numbers("t", rowCount));
+    const result = await runner.execute(query);
+    const rows: Row[] = [];
+    for (let page = await result.take(count, 5000); page !== null; page = await result.take(count, 5000))
+      rows.push(...page.map(({ row }) => row));
+    return rows;
+  } finally {
+    await engine.close();
+  }
+}
+
+test.each([
+  [
+    "SELECT COUNT(*), SUM(c), MAX(c) FROM (SELECT MOD(n, 5000), COUNT(*) AS c FROM t GROUP BY MOD(n, 5000))",
+    [[5000, count, 2]],
+  ],
+  ["SELECT COUNT(*), COUNT(b.n) FROM t a LEFT JOIN t b ON a.n = b.n + 100", [[count, count - 100]]],
+  ["SELECT COUNT(*) FROM t a WHERE NOT EXISTS (SELECT 1 FROM t b WHERE b.n = 2 * a.n)", [[count / 2]]],
+  [
+    "SELECT n FROM t ORDER BY MOD(n, 7)",
+    upTo(count)
+      .sort((one, other) => (one % 7) - (other % 7))
+      .map((n) => [n]),
+  ],
+])("a batch query evicts its state without a setting, and leaves no file: %s", async (query, rows) => {
+  useSmallHeap();
+  using opened = vi.spyOn(ScratchFolder.prototype, "open");
+  const disk = new MemoryDisk();
+  expect(await rowsOf(query, disk)).toEqual(rows);
+  expect(opened).toHaveBeenCalled();
+  expect(disk.listDirectory("tmp")).toEqual([]);
+});
+
+test("a query does not take the last room on the disk, and its error says so", async () => {
+  useSmallHeap();
+  const disk = new MemoryDisk();
+  vi.spyOn(disk, "freeBytes").mockReturnValue(300 * 2 ** 20);
+  const query = "SELECT n, COUNT(*) FROM t GROUP BY n";
+  vi.mocked(systemHeap.usedBytes).mockReturnValue(2 ** 22);
+  using _old = vi.spyOn(systemHeap, "oldBytes").mockReturnValue(0);
+  await expect(rowsOf(query, disk, 100_000)).rejects.toThrow("the disk of tmp has 300 MB free");
+});
+
+/** Joins two tables without a condition into a sink that has room for 100 rows. Returns the most rows that it has held. */
+async function heldRowsMax(makeRoom: (checkpoint: () => Promise<void>) => Promise<void>) {
+  const rows = { held: 0, heldMax: 0, all: 0, prepared: [] as number[] };
+  const slow: Connector = {
+    name: "slow",
+    abilities: () => sinkOnly([rowKinds.insert]),
+    sink: (_, host): Sink => ({
+      transaction: null,
+      open: async () => {},
+      onRow() {
+        rows.heldMax = Math.max(rows.heldMax, ++rows.held);
+        rows.all++;
+      },
+      onWatermark() {},
+      onIdle() {},
+      room: () =>
+        rows.held < 100
+          ? null
+          : makeRoom(() => host.checkpointEarly!()!).then(() => {
+              rows.held = 0;
+            }),
+      async prepare() {
+        rows.prepared.push(rows.all);
+        return null;
+      },
+      commit: async () => {},
+      close: async () => {},
+    }),
+  };
+  const engine = new SqlEngine({}, [slow]);
+  const runner = engine.openRunner(new Map([["execution.checkpointing.interval", "1 ms"]]));
+  for (const statement of [
+    numbers("a", 1500),
+    numbers("b", 100),
+    "CREATE TABLE slow (a INT, b INT) WITH ('connector' = 'slow')",
+  ])
+    await runner.execute(statement);
+  await runner.execute("INSERT INTO slow SELECT * FROM a CROSS JOIN b");
+  await engine.jobs.all()[0]!.done;
+  await engine.close();
+  return rows;
+}
+
+test("a join that makes many rows waits for its sink, and no checkpoint is taken within a row", async () => {
+  const rows = await heldRowsMax(() => new Promise((resolve) => systemTimers.after(1, resolve)));
+  expect(rows.all).toBe(150_000);
+  expect(rows.heldMax).toBeLessThan(10_000);
+  expect(rows.prepared.filter((sent) => sent % 100 !== 0)).toEqual([]);
+});
+
+test("a sink that has room only after a checkpoint does not keep the join from reaching one", async () => {
+  expect((await heldRowsMax((checkpoint) => checkpoint())).all).toBe(150_000);
+});

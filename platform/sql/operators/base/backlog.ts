@@ -1,0 +1,101 @@
+// Lets an operator pause in the middle of a row or watermark that makes many rows. The operator then keeps the rest of
+// that work and all further input as its backlog, and the job resumes it when its sinks have room.
+import { fromPresentOrigin } from "./row-error.ts";
+
+/** Operators pause when they have together made this many rows beyond one for each row of their input. */
+const stepsMaxDefault = 4096;
+
+/** The backlogs of a job's operators. It counts rows and not time, so the pauses are the same on each machine. */
+export class Backlogs {
+  readonly #stepsMax: number;
+  #stepCount = 0;
+  /** In the order in which they are resumed: an operator comes before those from which it gets rows. */
+  #paused: Backlog[] = [];
+  /** Those that have paused or got input since the last call of `resumeNext`. The inner call of two ends first. */
+  readonly #latest = new Set<Backlog>();
+
+  constructor(stepsMax = stepsMaxDefault) {
+    this.#stepsMax = stepsMax;
+  }
+
+  get isEmpty(): boolean {
+    return this.#paused.length === 0 && this.#latest.size === 0;
+  }
+
+  /** Call this when the sinks have had the chance to hold the job back. */
+  resetCount(): void {
+    this.#stepCount = 0;
+  }
+
+  /** Lets one operator work until it pauses again. Call this only if there is a backlog. */
+  resumeNext(): void {
+    this.#paused = [...this.#latest, ...this.#paused.filter((backlog) => !this.#latest.has(backlog))];
+    this.#latest.clear();
+    this.resetCount();
+    this.#paused.shift()!.resume();
+  }
+
+  /** Returns whether the operator should pause now. */
+  spend(stepCount: number): boolean {
+    this.#stepCount += stepCount;
+    return this.#stepCount >= this.#stepsMax;
+  }
+
+  onWaiting(backlog: Backlog): void {
+    this.#latest.add(backlog);
+  }
+}
+
+export class Backlog {
+  /** Null: the operator never pauses. */
+  all: Backlogs | null = null;
+  /** Whether the operator must pass its input to `hold`. */
+  isPaused = false;
+  #rest: (() => void) | null = null;
+  #held: (() => void)[] = [];
+  #heldAt = 0;
+
+  /** Whether the operator has paused within a row or watermark. It may then hold any of its records. */
+  get isInMiddle(): boolean {
+    return this.#rest !== null;
+  }
+
+  /** Keeps the call that repeats an input until the operator has done all that came before. */
+  hold(input: () => void): void {
+    const later = fromPresentOrigin();
+    this.#held.push(() => later(input));
+    this.all!.onWaiting(this);
+  }
+
+  /** Does work that yields after each row. It must be the last thing that the operator does for its present input. */
+  run(work: Iterator<void>): void {
+    while (work.next().done !== true) {
+      this.spend(1);
+      if (!this.isPaused) continue;
+      const later = fromPresentOrigin();
+      this.#rest = () => later(() => this.run(work));
+      return;
+    }
+  }
+
+  /** Counts rows that the operator has made. It may pause before its next input. */
+  spend(stepCount: number): void {
+    if (this.all?.spend(stepCount) !== true) return;
+    this.isPaused = true;
+    this.all.onWaiting(this);
+  }
+
+  resume(): void {
+    const rest = this.#rest;
+    this.#rest = null;
+    this.isPaused = false;
+    rest?.();
+    while (!this.isPaused && this.#heldAt < this.#held.length) {
+      this.#held[this.#heldAt++]!();
+      if (!this.isPaused) this.spend(1);
+    }
+    if (this.#heldAt < this.#held.length) return;
+    this.#held = [];
+    this.#heldAt = 0;
+  }
+}

@@ -1,0 +1,28 @@
+// How an operator finds the records of a state table, so that the table can find them on disk in the same way.
+import type { RowKey } from "../base/keys.ts";
+import type { StateRecord } from "./state-table.ts";
+
+/** An operator can have this only if, for each row, it needs no other records than those of the row's group. */
+export interface RecordGroups {
+  /** The group of a record, from the values that `save` returns for it. */
+  keyOf(values: readonly unknown[]): RowKey;
+  /**
+   * Tells a record from the others of its group. On disk, members that are integers from 0 on are in ascending order.
+   * Missing: a group has at most one record.
+   */
+  memberOf?(values: readonly unknown[], id: number): RowKey;
+  /** Whether the group is in memory, so that `use` need not look for it on disk. */
+  isInMemory(key: RowKey): boolean;
+  /** Removes all records from the operator's memory. */
+  clear(): void;
+}
+
+/** The groups of an operator that has one record for each key. */
+export const onePerKey = <Entry extends StateRecord>(
+  records: Map<RowKey, Entry>,
+  keyOf: (values: readonly unknown[]) => RowKey,
+): RecordGroups => ({
+  keyOf,
+  isInMemory: (key) => records.has(key),
+  clear: () => records.clear(),
+});
