@@ -248,7 +248,8 @@ export class PartitionDelivery {
   private async deliver(): Promise<boolean> {
     if (!this.canAppend()) return false;
     const { clock, onDelivered } = this.ports;
-    const taken = this.waiting.takeDue(clock.wallMs(), this.batchBytesMax);
+    const isSwitchedOff = this.log.config.delayedDelivery?.isOpen === false;
+    const taken = this.waiting.takeDue(isSwitchedOff ? Number.POSITIVE_INFINITY : clock.wallMs(), this.batchBytesMax);
     if (taken.length === 0) return false;
     const records = await this.heldRecords(taken).catch((error: unknown) => {
       this.waiting.putBack(taken);

@@ -86,7 +86,7 @@ export interface PartValidation {
 }
 
 export interface DelayedDeliveryConfig {
-  /** True if new records can be delayed. If false, consumers see new records at once, and records that already wait are still delivered when they are due. */
+  /** True if new records can be delayed. If false, consumers see new records at once, and records that already wait are delivered at once too. */
   readonly isOpen: boolean;
   /** How far in the future the time in a record's header `deliver-at` may be. */
   readonly delayMsMax: number;

@@ -1,10 +1,10 @@
 // Tests jobs with several subtasks in simulated time. Messages between the subtasks take random times, so each seed has another order of rows and checkpoints.
 
 import { type Order, orderOf, World } from "@blumfeld/testing/support/sql-order-world.ts";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { scalarFunction, sql } from "../functions/user/index.ts";
 import type { RunningJob } from "../jobs/jobs.ts";
-import { isRemoval, unacknowledgedBytesMax } from "../operators/index.ts";
+import { isRemoval, StateTable, unacknowledgedBytesMax } from "../operators/index.ts";
 import type { SqlEngine } from "./engine.ts";
 
 const primaryKey = ", PRIMARY KEY (a) NOT ENFORCED";
@@ -211,6 +211,7 @@ test("after a rescaling, the watermark of one subtask does not make the rows of 
 });
 
 test("state on disk leaves the memory even if only other subtasks read rows", async () => {
+  using evictions = vi.spyOn(StateTable.prototype, "evict");
   const world = Object.assign(new World(1), { splitCount: 2, isBounded: false, orderCount: 400, stalledSplit: 0 });
   const engine = world.engine(2);
   const settings = {
@@ -221,7 +222,7 @@ test("state on disk leaves the memory even if only other subtasks read rows", as
   const sets = Object.entries(settings).map(([name, value]) => `SET '${name}' = '${value}'`);
   const { job } = await start(engine, "SELECT id, COUNT(*) FROM orders GROUP BY id", sets);
   await world.time.until(world.sleep(2000));
-  expect(job.status.checkpoint.checkpoint).toBeGreaterThan(1);
+  expect([job.status.state, evictions.mock.calls.length > 1]).toEqual(["RUNNING", true]);
   await world.time.until(engine.close());
   expect(world.shown).toHaveLength(world.orderCount / 2);
 });

@@ -74,3 +74,23 @@ test("what waits is delivered by whoever leads when it is due", { timeout: 60_00
   expect(await reminders.check()).toBe(reminders.dueMsOf.size);
   await cluster.startBroker(stopped);
 });
+
+test("switching delayed delivery off delivers the records that wait", { timeout: 60_000 }, async () => {
+  await using cluster = await startCluster({ brokers: 1 });
+  const { clock } = cluster;
+  const setting = "blumfeld.delivery.delay.enable";
+  const topic = await cluster.createTopic("reminders", { configs: { [setting]: "true" } });
+  const headers = [["deliver-at", `${clock.now() + 86_400_000}`]] as const;
+  await clock.until(topic.send(["tea", "cake"].map((value) => ({ value, headers }))));
+  await clock.advance(30_000);
+  expect(await clock.until(topic.records())).toEqual([]);
+  await clock.until(
+    cluster
+      .admin()
+      .alterConfigs([
+        { type: "topic", name: topic.name, changes: [{ name: setting, operation: "set", value: "false" }] },
+      ]),
+  );
+  await clock.advance(30_000);
+  expect((await clock.until(topic.records())).map((record) => record.valueText())).toEqual(["tea", "cake"]);
+});
