@@ -1,7 +1,7 @@
 // `blum doctor`: checks a cluster and says for each finding what to do next.
 
 import type { Admin } from "@blumfeld/client";
-import { problem } from "@blumfeld/core/base/findings";
+import { type Finding, problem } from "@blumfeld/core/base/findings";
 import { TcpNetwork } from "@blumfeld/host/transport";
 import { checkAnyBrokerResponds } from "@blumfeld/operations/doctor/brokers";
 import { SeenCertificates } from "@blumfeld/operations/doctor/certificates";
@@ -49,6 +49,9 @@ async function metricsPagesOf(io: CliIo, { metrics }: DoctorFlags): Promise<read
 async function examine(io: CliIo, flags: DoctorFlags): Promise<void> {
   const certificates = new SeenCertificates();
   const starting = await checkStartingNodes(await metricsPagesOf(io, flags));
+  // Without these options, the node that has no quorum is the one that the doctor would wait for.
+  if (starting.length > 0 && flags.metrics === undefined && flags.bootstrap === undefined)
+    return show(io, flags, { findings: starting, outputs: [] });
   const check = async (admin: Admin) => {
     const silent = await checkAnyBrokerResponds(admin, bootstrapOf(io, flags));
     if (silent.length > 0) return { findings: [...silent, ...certificates.findings(Date.now())], outputs: [] };
@@ -76,8 +79,15 @@ async function examine(io: CliIo, flags: DoctorFlags): Promise<void> {
       outputs: [],
     };
   });
-  const { outputs } = checked;
-  const findings = [...starting, ...checked.findings];
-  report(io, flags, { findings, outputs }, () => findings.map(findingLine).join(""));
+  show(io, flags, { findings: [...starting, ...checked.findings], outputs: checked.outputs });
+}
+
+function show(
+  io: CliIo,
+  flags: DoctorFlags,
+  result: { readonly findings: readonly Finding[]; readonly outputs: unknown },
+): void {
+  const { findings } = result;
+  report(io, flags, result, () => findings.map(findingLine).join(""));
   if (findings.some(({ level }) => level === "problem")) process.exitCode = exitCode.failed;
 }

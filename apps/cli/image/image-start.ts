@@ -21,7 +21,7 @@ import {
 import { ownSettingsOf } from "./image-own-settings.ts";
 import { readJaasFile, readKeyStores } from "./image-secrets.ts";
 import { imageVariablesIn, setDefault, topicsIn } from "./image-variables.ts";
-import { checkOwners } from "./image-volumes.ts";
+import { checkOwners, refuseNestedData } from "./image-volumes.ts";
 
 /** The id that the image gives a cluster if CLUSTER_ID is not set, so that nodes agree on one. */
 const imageClusterId = "5L6g3nShT-eMCtK--X86sw";
@@ -61,7 +61,9 @@ export function withImageVariables(original: CliIo, options: StartOptions): Star
   const all = new Map([...own, ...settings]);
   refuseUnknownSecurity(all, ofNode, hasDefaultPassword);
   if (options.storage === "memory") return given;
-  checkOwners(ofNode.shape.logDirectories);
+  const directories = ofNode.shape.logDirectories;
+  checkOwners(directories);
+  refuseNestedData(directories);
   // A node that has data has run alone before, so it keeps starting.
   if (!all.has("process.roles") && !existsSync(`${ofNode.shape.metadataLogDirectory}/meta.properties`))
     refuseFirstOfSeveral(settings, original.environment);

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { checkOwners, dataFolder } from "./image-volumes.ts";
+import { checkOwners, dataFolder, refuseNestedData } from "./image-volumes.ts";
 import { type DiskEntry, diskWith } from "./test-support/files.ts";
 
 const volume = { dev: 1 };
@@ -31,4 +31,11 @@ test("a volume that only another user may write is refused with the remedy", () 
   );
   for (const entry of [{ uid: 1001 }, { uid: 1001, code: "EROFS" }, { uid: 1000, code: "EACCES" }])
     expect(check({ "/data": entry })).not.toThrow();
+});
+
+test("a new data directory inside one with data is refused, but one that has its own data is not", () => {
+  const outer = { "/data/meta.properties": {} };
+  expect(() => refuseNestedData(["/data/broker"], diskWith(outer))).toThrow("/data is a data directory");
+  for (const paths of [{}, { ...outer, "/data/broker/meta.properties": {} }])
+    expect(() => refuseNestedData(["/data/broker"], diskWith(paths))).not.toThrow();
 });

@@ -46,6 +46,18 @@ export function dataFolder(environment: CliIo["environment"], disk = containerDi
   return own;
 }
 
+/** A new data directory inside an existing one would begin an empty cluster, and leave the records unused. */
+export function refuseNestedData(directories: readonly string[], disk = containerDisk): void {
+  for (const path of directories.map((each) => posix.resolve(each))) {
+    const parent = posix.dirname(path);
+    if (disk.exists(`${parent}/meta.properties`) && !disk.exists(`${path}/meta.properties`))
+      throw new CliFailure(
+        `${path} has no data, but ${parent} is a data directory`,
+        `move all files of ${parent} into ${path}, or name ${parent} in log.dirs`,
+      );
+  }
+}
+
 /** A volume that another image has filled belongs to that image's user, and a new bind mount to root. */
 export function checkOwners(directories: readonly string[], disk = containerDisk): void {
   const nearest = (path: string): string => (path === "/" || disk.exists(path) ? path : nearest(posix.dirname(path)));

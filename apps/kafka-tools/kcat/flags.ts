@@ -142,6 +142,8 @@ export function propertiesOf(
   }
   if (flags.b !== undefined || pairs["bootstrap.servers"] === undefined)
     pairs["bootstrap.servers"] = bootstrapOf(io, connection);
+  // librdkafka takes a host without a port.
+  pairs["bootstrap.servers"] = pairs["bootstrap.servers"].replaceAll(/(?<=^|,) *([\w.-]+) *(?=,|$)/g, "$1:9092");
   if (flags.z !== undefined) pairs["compression.type"] = flags.z;
   takeMessageSize(pairs, role);
   if (role === "producer") fitTimeouts(pairs);

@@ -66,7 +66,7 @@ const diskSteps: Readonly<Record<string, string>> = {
   EDQUOT: "free space or raise the quota and start again; acknowledged records are safe",
   EACCES: permissionStep,
   EPERM: permissionStep,
-  EROFS: "choose a directory on a writable file system with --data",
+  EROFS: "choose a directory on a writable file system with --data; under systemd, add it to ReadWritePaths=",
   ENOTDIR: "a part of that path is a file; choose another directory with --data",
   EIO: "the device failed: check it before starting again",
   EMFILE: "raise the limit of open files (ulimit -n)",

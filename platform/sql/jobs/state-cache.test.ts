@@ -117,7 +117,7 @@ async function heldRowsMax(makeRoom: (checkpoint: () => Promise<void>) => Promis
 }
 
 test("a join that makes many rows waits for its sink, and no checkpoint is taken within a row", async () => {
-  const rows = await heldRowsMax(() => new Promise((resolve) => systemTimers.after(1, resolve)));
+  const rows = await heldRowsMax(() => new Promise((resolve) => systemTimers.nextTurn(resolve)));
   expect(rows.all).toBe(150_000);
   expect(rows.heldMax).toBeLessThan(10_000);
   expect(rows.prepared.filter((sent) => sent % 100 !== 0)).toEqual([]);

@@ -78,6 +78,7 @@ test("the data moves to a second disk", async () => {
   await serving();
   await expectRecords();
   expect(await journalOf("blumfeld")).toContain("data in /disk2/data");
+  expect(await machineShell("blum standby role")).toContain("is a primary");
 });
 
 test("--cores writes only to the unit's folder if log.dirs is a folder in it", async () => {
