@@ -6,7 +6,7 @@ import { hasSecretOption } from "../catalog/secret-options.ts";
 import { Checkpoints, isDefinition } from "../jobs/checkpoints.ts";
 import type { JobMirror, Lease, MirroredJob } from "../jobs/job-mirror.ts";
 import type { StoredParts } from "../jobs/state-parts.ts";
-import { readJobScript } from "../session/job-script.ts";
+import { readJobScript } from "../jobs/stored-script.ts";
 import { chunksOf, chunksOfList } from "./chunks.ts";
 import { type CacheMark, cacheMark, matchOf } from "./folder-marks.ts";
 import { type ChainParts, isOutgrown, JobChains } from "./job-chains.ts";

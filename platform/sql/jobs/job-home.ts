@@ -4,35 +4,9 @@
 import type { ClientOptions } from "@blumfeld/client";
 import { isAmong } from "../connectors/addresses.ts";
 import { quotedText } from "../syntax/text.ts";
+import { type Alias, changedScript, type JobHome, readJobScript } from "./stored-script.ts";
 
-export interface JobHome {
-  readonly clusterId: string;
-  /** The brokers, as `host:port,…`. */
-  readonly bootstrap: string;
-  /** The Schema Registry's address; empty if there is none. */
-  readonly registry: string;
-  /** The brokers' own names for themselves, which tables may use too. */
-  readonly advertised?: string;
-  /** The address of the catalog of Iceberg tables. */
-  readonly catalog?: string;
-  /** The `security.protocol` of `bootstrap`. */
-  readonly protocol?: string;
-}
-
-/** Another address by which a table has reached the cluster of its gateway. */
-export interface Alias {
-  readonly address: string;
-  readonly clusterId: string;
-  readonly protocol: string;
-  /** Whether the job has gone to a copy of that cluster since. */
-  readonly isLeftBehind?: boolean;
-}
-
-interface PlacedScript {
-  readonly statements?: readonly string[];
-  readonly home?: JobHome;
-  readonly aliases?: readonly Alias[];
-}
+export type { Alias, JobHome };
 
 /** The options with the address of a cluster, a registry or a catalog, in WITH or in the hint OPTIONS. */
 const addressOption =
@@ -43,42 +17,39 @@ export const brokersOf = ({ advertised = "", bootstrap }: JobHome): string => `$
 export const protocolOf = ({ sasl, tls }: Pick<ClientOptions, "sasl" | "tls">): string =>
   `${sasl ? "SASL_" : ""}${tls ? "SSL" : "PLAINTEXT"}`;
 
-export const aliasesIn = (script: string): readonly Alias[] => (JSON.parse(script) as PlacedScript).aliases ?? [];
+export const aliasesIn = (script: string): readonly Alias[] => readJobScript(script).aliases ?? [];
 
 export function withAlias(script: string, alias: Alias): string {
   const others = aliasesIn(script).filter(({ address }) => address !== alias.address);
-  return JSON.stringify({ ...(JSON.parse(script) as PlacedScript), aliases: [...others, alias] });
+  return changedScript(script, { aliases: [...others, alias] });
 }
 
 export const withAliasesOf = (former: string, script: string): string => aliasesIn(former).reduce(withAlias, script);
 
-export const withHome = (script: string, home: JobHome): string =>
-  JSON.stringify({ ...(JSON.parse(script) as PlacedScript), home });
+export const withHome = (script: string, home: JobHome): string => changedScript(script, { home });
 
 /**
  * Returns the script with the addresses of `now` in place of those of its home. A script of another cluster stays as it
  * is.
  */
 export function movedHome(script: string, now: JobHome): string {
-  const { home } = JSON.parse(script) as PlacedScript;
+  const { home } = readJobScript(script);
   return home?.clusterId === now.clusterId ? inheritedScript(script, now) : script;
 }
 
 /** False while the cluster has not said its id. */
 export function isFromElsewhere(script: string, { clusterId }: JobHome): boolean {
-  const { home } = JSON.parse(script) as PlacedScript;
+  const { home } = readJobScript(script);
   return home !== undefined && clusterId !== "" && home.clusterId !== clusterId;
 }
 
 /** Like `movedHome` for a script that the cluster itself has, and whose home is therefore that cluster or its original. */
 export function inheritedScript(script: string, now: JobHome): string {
-  const stored = JSON.parse(script) as PlacedScript;
-  const { aliases, home, statements } = stored;
-  if (statements === undefined || home === undefined) return script;
+  const { aliases, home, statements } = readJobScript(script);
+  if (statements.length === 0 || home === undefined) return script;
   // A service that this gateway lacks keeps its address, so that a later gateway can still replace it.
   const next = { ...now, registry: now.registry || home.registry, catalog: now.catalog || home.catalog };
-  return JSON.stringify({
-    ...stored,
+  return changedScript(script, {
     home: next,
     aliases: aliases?.map((alias) => (isLeft(alias, home, now) ? { ...alias, isLeftBehind: true } : alias)),
     statements: statements.map((text) => movedStatement(text, home, now, aliases)),

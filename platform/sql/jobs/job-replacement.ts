@@ -7,6 +7,7 @@
 // A process that finds both jobs discards the new one, which has done nothing.
 import type { NewJob } from "./new-job.ts";
 import type { RunningJob } from "./running-job.ts";
+import { changedScript, readJobScript } from "./stored-script.ts";
 
 interface JobStarter {
   start(job: NewJob, stored?: string): RunningJob;
@@ -15,12 +16,12 @@ interface JobStarter {
 
 export function replacedIdIn(script: string): string | undefined {
   if (!script.includes('"replacedId"')) return undefined;
-  return (JSON.parse(script) as { readonly replacedId?: string }).replacedId;
+  return readJobScript(script).replacedId;
 }
 
 /** Takes steps 2 and 3. If they fail, the old job resumes, provided that it is stored. */
 export async function replaceJob(jobs: JobStarter, old: RunningJob, wanted: NewJob): Promise<RunningJob> {
-  const script = JSON.stringify({ ...(JSON.parse(wanted.script ?? "{}") as object), replacedId: old.id });
+  const script = changedScript(wanted.script, { replacedId: old.id });
   let job: RunningJob | undefined;
   try {
     await new Promise<void>((resolve, reject) => {

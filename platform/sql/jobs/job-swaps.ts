@@ -5,12 +5,13 @@ import type { JobStatus } from "./job-status.ts";
 import type { JobsOptions } from "./new-job.ts";
 import { inspectingHost } from "./runnable-plan.ts";
 import type { RunningJob } from "./running-job.ts";
+import { changedScript, readJobScript } from "./stored-script.ts";
 
 const lookEveryMs = 500;
 
 /** The id is not among the settings, because users could then name a job that they may not cancel. */
 export const withOutdatedId = (script: string, outdatedId: string | undefined): string =>
-  JSON.stringify({ ...(JSON.parse(script) as object), outdatedId });
+  changedScript(script, { outdatedId });
 
 export class JobSwaps {
   readonly #options: Pick<JobsOptions, "logger" | "timers">;
@@ -25,7 +26,7 @@ export class JobSwaps {
   onStarted(job: RunningJob): void {
     const { script } = job.definition;
     if (!script?.includes('"outdatedId"')) return;
-    const { outdatedId } = JSON.parse(script) as { readonly outdatedId?: string };
+    const { outdatedId } = readJobScript(script);
     if (outdatedId !== undefined) this.watch(job, outdatedId);
   }
 

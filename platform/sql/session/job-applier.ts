@@ -9,6 +9,7 @@ import type { JobGuard } from "../jobs/job-guard.ts";
 import { replaceJob } from "../jobs/job-replacement.ts";
 import { withOutdatedId } from "../jobs/job-swaps.ts";
 import type { Jobs, NewJob, RunningJob } from "../jobs/jobs.ts";
+import { changedScript, readJobScript } from "../jobs/stored-script.ts";
 import { stringType } from "../types/make.ts";
 import { assumedIn, generationSetting, writerNameOf } from "./apply-mode.ts";
 import type { Execution } from "./execution.ts";
@@ -22,7 +23,6 @@ import {
   sinksOf,
   whyNotInPlace,
 } from "./job-change.ts";
-import { readJobScript } from "./job-script.ts";
 import { lateStarts } from "./late-starts.ts";
 import type { GuardedJob, SessionGuard } from "./session-guard.ts";
 import { staleRows } from "./topic-doubts.ts";
@@ -57,7 +57,7 @@ export const stepColumns = ["job", "action", "job id", "outdated job id", "reaso
 }));
 
 const isLive = ({ status }: RunningJob): boolean => status.endedMs === null;
-const settingsOf = ({ script }: Pick<NewJob, "script">) => readJobScript(script ?? "{}").settings ?? {};
+const settingsOf = ({ script }: Pick<NewJob, "script">) => readJobScript(script).settings;
 
 export class JobApplier {
   readonly #options: JobApplierOptions;
@@ -284,11 +284,10 @@ const generationOf = ({ definition }: RunningJob): number => Number(settingsOf(d
 
 /** The job as if its session had had these settings too. */
 function withSettings(job: NewJob, more: Readonly<Record<string, string>>): NewJob {
-  const script = readJobScript(job.script ?? "{}");
   return {
     ...job,
     writerName: writerNameOf(job.writerName ?? job.name, more[generationSetting]),
     settings: { ...job.settings, savepoint: more[recoverySetting] ?? job.settings.savepoint },
-    script: JSON.stringify({ ...script, settings: { ...script.settings, ...more } }),
+    script: changedScript(job.script, { settings: { ...settingsOf(job), ...more } }),
   };
 }

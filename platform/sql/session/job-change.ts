@@ -7,8 +7,8 @@ import type { Connectors } from "../connectors/index.ts";
 import type { NewJob } from "../jobs/jobs.ts";
 import { inspectingHost } from "../jobs/runnable-plan.ts";
 import { claimParts, jobShapes, newParts } from "../jobs/state-parts.ts";
+import { readJobScript } from "../jobs/stored-script.ts";
 import { applySetting, assumedSetting, generationSetting } from "./apply-mode.ts";
-import { readJobScript } from "./job-script.ts";
 
 export type Definition = Pick<NewJob, "plan" | "script" | "settings" | "timeZone">;
 
@@ -25,9 +25,9 @@ const startSettings = new Set([
 
 export function isSameJob(one: Definition, other: Definition): boolean {
   const essence = ({ script }: Definition) => {
-    const { settings, statements } = readJobScript(script ?? "{}");
-    const lasting = Object.entries(settings ?? {}).filter(([name]) => !startSettings.has(name));
-    return [Object.fromEntries(lasting), statements?.map((text) => text.replace(/^CREATE TEMPORARY /, "CREATE "))];
+    const { settings, statements } = readJobScript(script);
+    const lasting = Object.entries(settings).filter(([name]) => !startSettings.has(name));
+    return [Object.fromEntries(lasting), statements.map((text) => text.replace(/^CREATE TEMPORARY /, "CREATE "))];
   };
   return isDeepStrictEqual(essence(one), essence(other));
 }

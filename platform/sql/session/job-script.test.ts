@@ -1,7 +1,8 @@
 import { expect, test } from "vitest";
 import { Catalogs } from "../catalog/catalogs.ts";
+import { readJobScript } from "../jobs/stored-script.ts";
 import { parseScript } from "../syntax/index.ts";
-import { readJobScript, writeJobScript } from "./job-script.ts";
+import { writeJobScript } from "./job-script.ts";
 import { Session } from "./session.ts";
 
 test("a stored job has the functions of its session", () => {

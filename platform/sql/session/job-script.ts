@@ -7,18 +7,13 @@ import { remoteTypeOf } from "../catalog/remote/remote-options.ts";
 import { showCreateCatalog, showCreateTable, showCreateView } from "../catalog/show-create.ts";
 import type { ObjectPath } from "../catalog/table.ts";
 import type { StatementPlan } from "../jobs/runnable-plan.ts";
+import { changedScript, readJobScript } from "../jobs/stored-script.ts";
 import { parseScript } from "../syntax/index.ts";
 import type { Statement, StatementOf } from "../syntax/statements.ts";
 import { quotedText } from "../syntax/text.ts";
 import { sessionZoneName, timeZoneSetting } from "../values/session-zone.ts";
 import { namedTables } from "./discover.ts";
 import type { SessionState } from "./state.ts";
-
-export interface JobScript {
-  readonly settings: Readonly<Record<string, string>>;
-  /** The statements to run. The last one starts the job. */
-  readonly statements: readonly string[];
-}
 
 /**
  * Writes the script for the job that a statement starts. `set`: if the statement is the END of a statement set, the INSERT statements since BEGIN STATEMENT
@@ -81,12 +76,11 @@ export function writeJobScript(
     set === null
       ? statement.text
       : `EXECUTE STATEMENT SET BEGIN\n${set.map((insert) => `${insert.text};\n`).join("")}END`;
-  const script: JobScript = {
+  return changedScript(null, {
     // The next process may run on a machine in another time zone.
     settings: { ...Object.fromEntries(settings), [timeZoneSetting]: sessionZoneName(settings) },
     statements: [...places.values(), `USE ${pathText(current)}`, ...functions, ...created.values(), text],
-  };
-  return JSON.stringify(script);
+  });
 }
 
 /**
@@ -95,10 +89,7 @@ export function writeJobScript(
  */
 export const programScript = (plan: StatementPlan): string => {
   const shape = plan.stateShape?.(() => "") ?? "";
-  return JSON.stringify({ isOfProgram: true, state: createHash("sha256").update(shape).digest("hex") });
+  return changedScript(null, { isOfProgram: true, state: createHash("sha256").update(shape).digest("hex") });
 };
 
-export const isOfProgram = (script: string): boolean =>
-  (JSON.parse(script) as { readonly isOfProgram?: boolean }).isOfProgram === true;
-
-export const readJobScript = (text: string): JobScript => JSON.parse(text) as JobScript;
+export const isOfProgram = (script: string): boolean => readJobScript(script).isOfProgram === true;

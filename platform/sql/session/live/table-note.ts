@@ -1,21 +1,13 @@
 // The definition of a materialized table. It is a part of its job's script, so no crash or failover can part the two.
-import type { CatalogTable, ObjectPath } from "../../catalog/table.ts";
+import type { CatalogTable } from "../../catalog/table.ts";
 import type { NewJob } from "../../jobs/jobs.ts";
 import { inspectingHost } from "../../jobs/runnable-plan.ts";
+import { changedScript, readJobScript, type TableNote } from "../../jobs/stored-script.ts";
 
-export interface TableNote {
-  readonly path: ObjectPath;
-  /** The text of SHOW CREATE MATERIALIZED TABLE. */
-  readonly statement: string;
-  /** Whether the rows are computed again from time to time, instead of continuously. */
-  readonly isFull: boolean;
-  readonly freshnessMs: number | null;
-  readonly state: "active" | "suspended" | "dropped";
-}
+export type { TableNote };
 
 /** The note is not among the script's settings, because users can write those. */
-export const noteIn = (script: string): TableNote | undefined =>
-  (JSON.parse(script) as { readonly materialized?: TableNote }).materialized;
+export const noteIn = (script: string): TableNote | undefined => readJobScript(script).materialized;
 
 export const noteOf = ({ script }: Pick<NewJob, "script">): TableNote => noteIn(script!)!;
 
@@ -24,11 +16,10 @@ export function withNote(
   change: Partial<TableNote>,
   settings: Readonly<Record<string, string>> = {},
 ): string {
-  const stored = JSON.parse(script) as { readonly materialized?: TableNote; readonly settings: object };
-  return JSON.stringify({
-    ...stored,
+  const stored = readJobScript(script);
+  return changedScript(script, {
     settings: { ...stored.settings, ...settings },
-    materialized: { ...stored.materialized, ...change },
+    materialized: { ...stored.materialized!, ...change },
   });
 }
 
