@@ -3,7 +3,7 @@ import { MemoryDisk } from "@blumfeld/host/disk";
 import { systemHeap, systemTimers } from "@blumfeld/host/process";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { type Connector, type Sink, sinkOnly } from "../connectors/connector.ts";
-import { type Row, rowKinds } from "../operators/index.ts";
+import { type Row, RowOperator, rowKinds, StateTable } from "../operators/index.ts";
 import { SqlEngine } from "../session/engine.ts";
 import { plainEngine } from "../session/test-support/plain-engine.ts";
 import { ScratchFolder } from "./scratch-folder.ts";
@@ -46,6 +46,7 @@ test.each([
     "SELECT COUNT(*), SUM(c), MAX(c) FROM (SELECT MOD(n, 5000), COUNT(*) AS c FROM t GROUP BY MOD(n, 5000))",
     [[5000, count, 2]],
   ],
+  ["SELECT COUNT(v) FROM (SELECT FIRST_VALUE(PARSE_JSON('[1e400]')) AS v FROM t GROUP BY n)", [[count]]],
   ["SELECT COUNT(*), COUNT(b.n) FROM t a LEFT JOIN t b ON a.n = b.n + 100", [[count, count - 100]]],
   ["SELECT COUNT(*) FROM t a WHERE NOT EXISTS (SELECT 1 FROM t b WHERE b.n = 2 * a.n)", [[count / 2]]],
   [
@@ -125,4 +126,56 @@ test("a join that makes many rows waits for its sink, and no checkpoint is taken
 
 test("a sink that has room only after a checkpoint does not keep the join from reaching one", async () => {
   expect((await heldRowsMax((checkpoint) => checkpoint())).all).toBe(150_000);
+});
+
+test("the clock reaches the operators of a job that always has a backlog", async () => {
+  using onClock = vi.spyOn(RowOperator.prototype, "onClock");
+  const engine = plainEngine();
+  onTestFinished(() => engine.close());
+  const runner = engine.openRunner(new Map([["table.exec.state.ttl", "1 d"]]));
+  await runner.execute("CREATE TABLE nowhere (a INT, b INT) WITH ('connector' = 'blackhole')");
+  for (const statement of [numbers("a", 1_000_000_000), numbers("b", 200)]) await runner.execute(statement);
+  await runner.execute("INSERT INTO nowhere SELECT * FROM a CROSS JOIN b");
+  await vi.waitFor(() => expect(onClock).toHaveBeenCalled(), 20_000);
+}, 30_000);
+
+test("no lookup is open during an eviction, although a mini-batch has held rows back", async () => {
+  let openCount = 0;
+  const remote: Connector = {
+    name: "remote",
+    abilities: () => ({ ...sinkOnly([rowKinds.insert]), sends: [rowKinds.insert], hasLookUp: true }),
+    lookUp: () => ({
+      find(key) {
+        openCount++;
+        return new Promise<void>((resolve) => systemTimers.nextTurn(resolve)).then(() => {
+          openCount--;
+          return [key];
+        });
+      },
+      close: async () => {},
+    }),
+  };
+  const openCounts: number[] = [];
+  const { evict } = StateTable.prototype;
+  using _evict = vi.spyOn(StateTable.prototype, "evict").mockImplementation(function (this: never, scratch) {
+    openCounts.push(openCount);
+    return evict.call(this, scratch);
+  });
+  const engine = new SqlEngine({ disk: new MemoryDisk() }, [remote]);
+  onTestFinished(() => engine.close());
+  const settings = {
+    "state.backend.type": "rocksdb",
+    "blumfeld.state.records.max": "10",
+    "table.exec.mini-batch.enabled": "true",
+    "table.exec.mini-batch.allow-latency": "1 h",
+    "table.exec.mini-batch.size": "1000",
+    "table.dml-sync": "true",
+  };
+  const runner = engine.openRunner(new Map(Object.entries(settings)));
+  await runner.execute(numbers("t", 50));
+  await runner.execute("CREATE TABLE remote (n INT) WITH ('connector' = 'remote')");
+  await runner.execute("CREATE TABLE nowhere (n INT, c BIGINT) WITH ('connector' = 'blackhole')");
+  await runner.execute(`INSERT INTO nowhere SELECT r.n, c FROM (SELECT n, COUNT(*) AS c, PROCTIME() AS p FROM t GROUP BY n) g
+    JOIN remote FOR SYSTEM_TIME AS OF g.p AS r ON r.n = g.n`);
+  expect([...new Set(openCounts), engine.jobs.all()[0]!.status.written]).toEqual([0, [50]]);
 });

@@ -40,6 +40,7 @@ export class StateCache {
   #neededBytes = 0;
   /** What the last eviction has left. Null: rows have come since. */
   #leftBytes: number | null = null;
+  #opened: ScratchStore | null = null;
 
   constructor(options: StateCacheOptions) {
     this.#options = options;
@@ -70,15 +71,11 @@ export class StateCache {
     this.obstacle = null;
   }
 
-  /** Evicts the largest tables. Yields now and then. The operators must not work until the generator has ended. */
+  /** Evicts the largest tables. Yields now and then. The operators must hold nothing back, and must not work until the generator has ended. */
   *evict(): Generator<void, void> {
     const bytesMax = keptPartMax * this.#bytesMax;
     for (const table of this.#candidates().sort((one, other) => bytesOf(other) - bytesOf(one))) {
       if (this.#bytes <= bytesMax && this.#records <= keptPartMax * this.#recordsMax) break;
-      const operator = this.#owners.get(table)!;
-      // What it holds back refers to its records. These rows may make another operator pause.
-      operator.sendHeldBack();
-      if (operator.backlog.isInMiddle) continue;
       const scratch = this.#open(table);
       if (scratch === null) break;
       yield* table.evict(scratch);
@@ -89,19 +86,16 @@ export class StateCache {
 
   /** Evicts the rest of those tables that were evicted while they were restored. */
   *finishRestoring(): Generator<void, void> {
-    for (const table of this.#owners.keys()) {
-      if (!table.hasRecordsOnDisk) continue;
-      const scratch = this.#open(table);
-      if (scratch === null) throw new Error(`The job's state cannot be restored, because ${this.obstacle}.`);
-      yield* table.evict(scratch);
-    }
+    for (const table of this.#owners.keys()) if (table.hasRecordsOnDisk) yield* table.evict(this.#opened!);
   }
 
   #open(table: Table): ScratchStore | null {
     const { isPassing, scratch } = this.#options;
     const opened = scratch!.open(bytesOf(table), isPassing);
     this.obstacle = typeof opened === "string" ? opened : null;
-    return typeof opened === "string" ? null : opened;
+    if (typeof opened === "string") return null;
+    this.#opened = opened;
+    return opened;
   }
 
   #candidates(): Table[] {

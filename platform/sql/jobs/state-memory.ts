@@ -141,7 +141,7 @@ export class StateMemory implements HeapUser {
     if (obstacle !== null) return `They stay in memory because ${obstacle}. Make room on that disk`;
     const isEvictable = sum(this.cache.tables, ({ gauge }) => gauge.heapBytes) > this.#heapBytes / 2;
     if (isEvictable) return forget;
-    return `Windows, OVER, joins by time and the values of one group must fit into memory. ${forget}`;
+    return `Windows other than TUMBLE, OVER, joins by time and the values of one group must fit into memory. ${forget}`;
   }
 
   get #evictedAtLimits(): StateCache["tables"] {

@@ -106,6 +106,8 @@ export class SubtaskRun {
   /** The work that has come during an eviction. Null: there is none at present. */
   #postponed: (() => void)[] | null = null;
   readonly #slice: TimeSlice;
+  /** The work of timers that waits for the backlogs' end. A busy job may have a backlog whenever a timer fires. */
+  readonly #dueWork = new Set<() => void>();
   #measureAtMs = 0;
   #hasReadAll = false;
 
@@ -267,7 +269,8 @@ export class SubtaskRun {
   #startTimers(): void {
     const { clock, idleTimeoutMs, plan, timers } = this.#options;
     const every = (intervalMs: number, work: () => void) => this.#timers.push(repeat(timers, intervalMs, work));
-    every(plan.clockMs ?? clockMsDefault, () => this.#betweenCheckpoints(() => plan.onClock()));
+    const onClock = (): void => plan.onClock();
+    every(plan.clockMs ?? clockMsDefault, () => this.#betweenCheckpoints(onClock));
     every(clockMsDefault, () => {
       this.memory.refresh();
       this.memory.check();
@@ -367,6 +370,11 @@ export class SubtaskRun {
         // This also lets the caller end its present work first.
         await this.#turn();
         if (this.#isCacheFull()) await this.#evict();
+        for (const work of this.#dueWork) {
+          if (this.isPaused || !this.#backlogs.isEmpty) break;
+          this.#dueWork.delete(work);
+          this.#work(work);
+        }
         if (this.#backlogs.isEmpty) return;
         await this.#roomInSinks(this.#owner.roomForBacklog?.() ?? null);
         const wait = this.memory.room() ?? budget?.ready() ?? null;
@@ -388,10 +396,14 @@ export class SubtaskRun {
   }
 
   async #evict(): Promise<void> {
-    // The answers of lookup joins would make the operators work in the middle of it.
-    while (this.#options.plan.waitingCount > 0) await this.#moment();
+    const { budget, plan } = this.#options;
     const postponed: (() => void)[] = [];
     this.#postponed = postponed;
+    // What operators hold back refers to their records, and the answers of lookup joins would make them work meanwhile.
+    do {
+      while (plan.waitingCount > 0) await this.#moment();
+      withinBudget(budget, () => sendHeldBack(plan.operators));
+    } while (plan.waitingCount > 0);
     await this.#inTurns(this.memory.cache.evict());
     this.#postponed = null;
     for (const work of postponed) this.#work(work);
@@ -440,8 +452,9 @@ export class SubtaskRun {
    * have these rows in the state of the operators, but not in what the sinks have prepared.
    */
   #betweenCheckpoints(work: () => void): void {
-    if (this.isPaused || this.#catchingUp !== null) return;
-    if (this.#backlogs.isEmpty) this.#work(work);
+    if (this.isPaused) return;
+    if (this.#catchingUp === null && this.#backlogs.isEmpty) this.#work(work);
+    else this.#dueWork.add(work);
     if (!this.#backlogs.isEmpty) void this.#catchUp();
   }
 

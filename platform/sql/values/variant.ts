@@ -35,6 +35,8 @@ function normalized(json: Json): Json {
 
 /** The number as a VARIANT keeps it: with an exponent it is a DOUBLE, otherwise it keeps its digits, without zeros at the end of the fraction. */
 function numberOf({ text }: JsonNumber): JsonNumber {
-  if (/[eE]/.test(text)) return new JsonNumber(javaDoubleText(Number(text), "java17"));
+  // JSON has no text for an infinite number, so one that is too large keeps its own.
+  if (/[eE]/.test(text))
+    return new JsonNumber(Number.isFinite(Number(text)) ? javaDoubleText(Number(text), "java17") : text);
   return new JsonNumber(text.includes(".") ? text.replace(/\.?0+$/, "") : text);
 }

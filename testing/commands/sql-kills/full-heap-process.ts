@@ -17,7 +17,8 @@ for (const statement of [
 const long = "UPPER(REPEAT('x', 2000) || CAST(n AS STRING))";
 // Each short string keeps a long one alive, which no estimate shows.
 const cut = "SUBSTRING(UPPER(REPEAT('x', 8000) || CAST(n AS STRING)), 7980)";
-const day = "TABLE(TUMBLE(TABLE timed, DESCRIPTOR(t), INTERVAL '1' DAY)) GROUP BY n, window_start, window_end";
+const day =
+  "TABLE(HOP(TABLE timed, DESCRIPTOR(t), INTERVAL '1' DAY, INTERVAL '2' DAY)) GROUP BY n, window_start, window_end";
 for (const query of [
   // This one fits, because its state is evicted to disk.
   `SELECT n, MAX(${long}) FROM finite GROUP BY n`,

@@ -4,6 +4,11 @@ import { fromPresentOrigin } from "./row-error.ts";
 
 /** Operators pause when they have together made this many rows beyond one for each row of their input. */
 const stepsMaxDefault = 4096;
+/**
+ * So much input comes only from an operator that cannot pause. The backlog is then worked off at once, because the
+ * heap's guard sees the rows that wait in sinks, but not those that wait here.
+ */
+const heldMax = 50_000;
 
 /** The backlogs of a job's operators. It counts rows and not time, so the pauses are the same on each machine. */
 export class Backlogs {
@@ -64,7 +69,12 @@ export class Backlog {
   hold(input: () => void): void {
     const later = fromPresentOrigin();
     this.#held.push(() => later(input));
-    this.all!.onWaiting(this);
+    const all = this.all!;
+    all.onWaiting(this);
+    if (this.#held.length - this.#heldAt < heldMax) return;
+    this.all = null;
+    this.resume();
+    this.all = all;
   }
 
   /** Does work that yields after each row. It must be the last thing that the operator does for its present input. */

@@ -5,6 +5,7 @@ import { keyOfColumns, type RowKey } from "../base/keys.ts";
 import { isRemoval, type Row, type RowFunction, type RowKind, rowKinds } from "../base/row.ts";
 import { SingleInput } from "../base/row-operator.ts";
 import { TimeQueue } from "../base/time-queue.ts";
+import type { RecordGroups } from "../state/record-groups.ts";
 import { StateRecord, StateTable } from "../state/state-table.ts";
 import type { FixedWindows, WindowZone } from "./windows.ts";
 
@@ -42,6 +43,9 @@ class SliceGroup extends StateRecord {
   }
 }
 
+const sliceGroupOf = ([slice, groupBy, accumulators, count]: readonly unknown[]): SliceGroup =>
+  new SliceGroup(slice as number, groupBy as Row, accumulators as Accumulators, count as number);
+
 type Slice = Map<RowKey, SliceGroup>;
 
 /**
@@ -66,13 +70,24 @@ export class WindowAggregate extends SingleInput {
     this.#options = options;
     this.#keyOf = keyOfColumns(options.groupBy);
     const keyOfGroup = keyOfColumns([...options.groupBy.keys()]);
+    const groups: RecordGroups = {
+      keyOf: ([slice]) => slice as number,
+      memberOf: ([, groupBy]) => keyOfGroup(groupBy as Row),
+      // A row needs only one member of a slice.
+      isInMemory: () => false,
+      clear: () => {
+        for (const slice of this.#slices.values()) slice.clear();
+      },
+    };
     this.#state = new StateTable<SliceGroup>(this, {
       ttlMs: 0,
       all: () => [...this.#slices.values()].flatMap((slice) => [...slice.values()]),
       save: ({ accumulators, count, groupBy, slice }) => [slice, groupBy, accumulators, count],
       keyOf: ([, groupBy]) => keyOfGroup(groupBy as Row),
-      load: ([slice, groupBy, accumulators, count]) => {
-        const group = new SliceGroup(slice as number, groupBy as Row, accumulators as Accumulators, count as number);
+      // The other windows merge the groups of several slices.
+      groups: options.windows.kind === "TUMBLE" ? groups : undefined,
+      load: (values) => {
+        const group = sliceGroupOf(values);
         this.#slice(group.slice).set(keyOfGroup(group.groupBy), group);
         return group;
       },
@@ -88,6 +103,7 @@ export class WindowAggregate extends SingleInput {
     if (this.noteLate(!this.#isOpen(end))) return this.drop("late");
     const slice = this.#slice(end);
     const key = this.#keyOf(row);
+    if (this.#state.hasRecordsOnDisk && !slice.has(key)) this.#state.useMember(end, key);
     let group = slice.get(key);
     if (group === undefined) {
       group = new SliceGroup(
@@ -155,15 +171,19 @@ export class WindowAggregate extends SingleInput {
     const groups = windows.kind === "CUMULATE" ? this.#fold(ordered) : this.#merge(ordered);
     const start = windows.startOf(end, ordered[0]!);
     const closesAt = zone.closesAt(end);
-    for (const { accumulators, count, groupBy } of groups.values()) {
-      if (retracts && count <= 0) continue;
+    const send = ({ accumulators, count, groupBy }: Pick<SliceGroup, "groupBy" | "accumulators" | "count">): void => {
+      if (retracts && count <= 0) return;
       const row = groupBy.slice();
       const ownStart = hasOwnStart ? row.pop() : start;
       for (let call = 0; call < aggregates.calls.length; call++) row.push(aggregates.result(accumulators, call));
       row.push(ownStart, end, closesAt);
       this.output.onRow(rowKinds.insert, row);
-      yield;
+    };
+    for (const group of this.#state.onDisk(end, sliceGroupOf)) {
+      this.#state.remove(group);
+      yield send(group);
     }
+    for (const group of groups.values()) yield send(group);
     for (const slice of ordered) if (windows.endsOf(slice).at(-1) === end) this.#removeSlice(slice);
   }
 

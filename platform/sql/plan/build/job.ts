@@ -378,7 +378,8 @@ class JobBuilder {
         sweptDiskAt = now;
         const isDue = now - sweptAt >= ttlMs / sweepsPerTtl;
         if (isDue) sweptAt = now;
-        for (const { tables } of operators)
+        // An operator that has paused within a row still reads its records.
+        for (const { tables } of operators.filter(({ backlog }) => !backlog.isInMiddle))
           for (const table of tables) {
             if (isDue) table.sweep();
             table.sweepDisk(isDue);
