@@ -1,5 +1,6 @@
+import type { BrokerSettings } from "@blumfeld/core/model/settings";
 import { expect, test } from "vitest";
-import { mountPointsIn } from "./core-directories.ts";
+import { mountPointsIn, refuseMountPoints } from "./core-directories.ts";
 
 test("the table of mounts names bind mounts of one device, also with spaces", () => {
   const table = [
@@ -8,4 +9,15 @@ test("the table of mounts names bind mounts of one device, also with spaces", ()
     "",
   ];
   expect(mountPointsIn(table.join("\n"))).toEqual(["/var/lib/blumfeld", "/var/lib/blumfeld/my data"]);
+});
+
+test("only a data directory that is a mount point is refused, and only with several cores", () => {
+  const check = (path: string, count: number) => () =>
+    refuseMountPoints(
+      { shape: { logDirectories: [path], metadataLogDirectory: path } } as unknown as BrokerSettings,
+      count,
+    );
+  for (const path of [import.meta.dirname, `${import.meta.dirname}/missing`]) expect(check(path, 2)).not.toThrow();
+  expect(check("/dev", 1)).not.toThrow();
+  if (process.platform !== "win32") expect(check("/dev", 2)).toThrow("/dev-core-1 would not be on its volume");
 });

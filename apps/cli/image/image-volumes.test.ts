@@ -39,3 +39,10 @@ test("a new data directory inside one with data is refused, but one that has its
   for (const paths of [{}, { ...outer, "/data/broker/meta.properties": {} }])
     expect(() => refuseNestedData(["/data/broker"], diskWith(paths))).not.toThrow();
 });
+
+test("a new folder is judged by the volume above it, but not by the image's own folders", () => {
+  const locked = { uid: 0, code: "EACCES" };
+  expect(() => checkOwners(["/mnt/a/data"], diskWith({ "/mnt": { ...locked, dev: 1 } }))).toThrow("/mnt belongs to");
+  for (const path of ["/mnt", "/"])
+    expect(() => checkOwners(["/mnt/a/data"], diskWith({ [path]: locked }))).not.toThrow();
+});

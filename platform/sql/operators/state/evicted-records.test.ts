@@ -159,3 +159,28 @@ test("expired records leave the disk within their time to live, however many the
   counted.table.sweepDisk(false);
   expect(counted.table.count).toBe(0);
 });
+
+test("the only record on disk expires too", () => {
+  const counted = new Counted();
+  counted.add(1);
+  counted.evict();
+  counted.now = 100;
+  counted.table.sweepDisk(true);
+  expect(counted.table.count).toBe(0);
+});
+
+test.each([false, true])(
+  "a cleared table leaves no record in the next checkpoint; with an earlier one: %s",
+  (hasEarlier) => {
+    const counted = new Counted();
+    counted.add("evicted");
+    counted.evict();
+    counted.add("in memory");
+    if (hasEarlier) counted.checkpoint();
+    counted.table.clear();
+    counted.checkpoint();
+    expect(counted.restoredCounts("evicted", "in memory")).toEqual([0, 0]);
+    counted.add("evicted", "in memory");
+    expect(counted.sent.map(([, total]) => total)).toEqual([1, 1]);
+  },
+);
