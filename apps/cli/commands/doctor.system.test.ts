@@ -1,8 +1,9 @@
 // Runs the checks of `blum doctor` on a healthy broker, on a broker whose advertised address cannot be reached, and on descriptions of clusters with problems.
-import type { PartitionDescription, QuorumDescription } from "@blumfeld/client";
+import { Admin, type PartitionDescription, Producer, type QuorumDescription } from "@blumfeld/client";
 import type { Uuid } from "@blumfeld/core/base";
 import { checkClock, checkControllerHosts, checkQuorum } from "@blumfeld/operations/doctor/metadata";
 import { checkReplicas } from "@blumfeld/operations/doctor/partitions";
+import { checkGroups } from "@blumfeld/operations/doctor/traffic";
 import { runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
 import { startBroker } from "blumfeld";
 import { beforeEach, expect, test } from "vitest";
@@ -142,4 +143,20 @@ test("an advertised address at which another cluster listens is the only finding
   const { code, out } = await runBlumWith({ environment }, "doctor", "--json");
   expect([code, (JSON.parse(out) as Answer).findings]).toMatchObject([1, [{ level: "problem", check: "listeners" }]]);
   expect(out).toContain("KAFKA_ADVERTISED_LISTENERS");
+}, 30_000);
+
+test("one old record is found behind a hundred groups with more records that are new", async () => {
+  await using broker = await startBroker({ storage: "memory", port: 0 });
+  await using admin = new Admin({ bootstrapServers: broker.bootstrap });
+  await using producer = new Producer({ bootstrapServers: broker.bootstrap });
+  await admin.createTopics(["new", "old"].map((name) => ({ name, partitions: 1 })));
+  // These two stay new however slow the machine is.
+  const timestamp = Date.now() + 600_000;
+  await producer.send(["a", "b"].map((value) => ({ topic: "new", value, timestamp })));
+  await producer.send({ topic: "old", value: "c", timestamp: Date.now() - 3_600_000 });
+  const commit = (group: string, topic: string) => admin.alterGroupOffsets(group, [{ topic, partition: 0, offset: 0 }]);
+  await Promise.all(Array.from({ length: 100 }, (_, at) => commit(`busy-${at}`, "new")));
+  await commit("forgotten", "old");
+  const findings = await checkGroups(admin, { sampleMs: 0 });
+  expect(findings).toMatchObject([{ text: expect.stringContaining("forgotten") }]);
 }, 30_000);

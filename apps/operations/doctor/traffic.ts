@@ -4,14 +4,7 @@ import { mebibyte, someOf } from "@blumfeld/core/base";
 import { type Finding, ok, warning } from "@blumfeld/core/base/findings";
 import { consumerOffsetsTopic } from "@blumfeld/core/model";
 import { diagnoseGroups, isShareGroup } from "../diagnosis/group-diagnosis.ts";
-import {
-  type GroupSample,
-  isBeyondEnd,
-  isLate,
-  sampleGroups,
-  totalLagOf,
-  waitingIn,
-} from "../diagnosis/group-sample.ts";
+import { isBeyondEnd, isLate, sampleGroups, totalLagOf, waitingIn } from "../diagnosis/group-sample.ts";
 import { byteHeats, type Heat, heatFinding, hotPartitions } from "../diagnosis/heat.ts";
 import { bytesOf, diskBytesByName, type Extent, recordBytesByName } from "../diagnosis/partition-bytes.ts";
 import { briefly, nameOf, offsetsByName, type SampleOptions } from "../diagnosis/sampling.ts";
@@ -29,7 +22,6 @@ const groupsAtOnceMax = 100;
 const groupsDiagnosedMax = 20;
 /** A group without members is looked at from this lag on, however young the records are. */
 const unattendedRecordsMin = 1_000;
-const groupsAgedMax = 100;
 const partitionsAgedMax = 10;
 
 export async function checkHotTopics(admin: Admin, seen: SeenPartitions, options: SampleOptions): Promise<Finding[]> {
@@ -95,7 +87,8 @@ export async function checkGroups(admin: Admin, options: SampleOptions): Promise
   const listed = new Map(all.slice(0, groupsMax).map((one) => [one.groupId, one]));
   const names = [...listed.keys()];
   let left = all.length - names.length;
-  const lagging: (GroupSample & { readonly lag: number; readonly isOutOfRange: boolean })[] = [];
+  const times = new WaitingTimes(admin);
+  const behind: { readonly group: ListedGroup; readonly lag: number; readonly isOutOfRange: boolean }[] = [];
   for (let at = 0; at < names.length; at += groupsAtOnceMax) {
     const some = names.slice(at, at + groupsAtOnceMax);
     const attended = some.filter((name) => listed.get(name)?.state !== "Empty");
@@ -103,25 +96,16 @@ export async function checkGroups(admin: Admin, options: SampleOptions): Promise
     for (const sample of await sampleGroups(admin, some, described)) {
       const lag = totalLagOf(sample.positions);
       const isOutOfRange = sample.positions.some((one) => one.lost > 0 || isBeyondEnd(one));
-      if (lag > 0 || isOutOfRange) lagging.push({ ...sample, lag, isOutOfRange });
-      else if (sample.error !== null || sample.unknown.length > 0) left++;
+      if (lag === 0 && !isOutOfRange && (sample.error !== null || sample.unknown.length > 0)) left++;
+      const group = listed.get(sample.group)!;
+      const waiting = await waitingIn(times, sample.positions, partitionsAgedMax);
+      const isUnattended = group.state === "Empty" && totalLagOf(waiting) >= unattendedRecordsMin;
+      if (isOutOfRange || isUnattended || isLate(sample.group, waiting)) behind.push({ group, lag, isOutOfRange });
     }
-    // An offset out of range is a problem whatever the lag, so such groups are the last to be left out.
-    lagging.sort((one, other) => Number(other.isOutOfRange) - Number(one.isOutOfRange) || other.lag - one.lag);
-    left += lagging.splice(groupsAgedMax).length;
   }
-  const times = new WaitingTimes(admin);
-  const suspects: ListedGroup[] = [];
-  for (const { group, isOutOfRange, positions } of lagging) {
-    const waiting = await waitingIn(times, positions, partitionsAgedMax);
-    const one = listed.get(group)!;
-    if (
-      isOutOfRange ||
-      isLate(group, waiting) ||
-      (one.state === "Empty" && totalLagOf(waiting) >= unattendedRecordsMin)
-    )
-      suspects.push(one);
-  }
+  // An offset out of range is a problem whatever the lag, so such groups are the last to be left out.
+  behind.sort((one, other) => Number(other.isOutOfRange) - Number(one.isOutOfRange) || other.lag - one.lag);
+  const suspects = behind.map(({ group }) => group);
   const more = suspects.splice(groupsDiagnosedMax).map(({ groupId }) => groupId);
   const diagnoses = suspects.length === 0 ? [] : await diagnoseGroups(admin, suspects, options);
   const findings = diagnoses.flatMap((one) => one.findings).filter(({ level }) => level !== "ok");
