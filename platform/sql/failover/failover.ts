@@ -1,8 +1,4 @@
-// A gateway's part in keeping jobs alive. Jobs belong to a group, which one gateway leads at a time. A gateway is
-//
-// - a *spare* until it has a group. It founds one with its first job, or takes over one that has no gateway;
-// - the *leader* of its group, which runs the jobs and writes their copies;
-// - or a *follower*, which waits for its group.
+// A gateway's part in keeping jobs alive. Jobs belong to a group, which one gateway leads at a time.
 
 import type { Admin, ClientOptions } from "@blumfeld/client";
 import {
@@ -72,6 +68,32 @@ export interface FailoverOptions extends CopyParts {
   readonly jobs: GatewayJobs;
 }
 
+/** A gateway without a group. It founds one with its first job, or takes over one that has no gateway. */
+interface Spare {
+  readonly kind: "spare";
+  hasReachedCluster: boolean;
+  /** When it asks the cluster again after a refusal. */
+  retryAtMs: number;
+}
+
+/** A gateway that waits for its group, or is resuming the group's jobs. */
+interface Follower {
+  readonly kind: "follower";
+  readonly group: string;
+  /** Whether the folder has the group's mark. */
+  readonly isMarked: boolean;
+  /** The last term stays here when it has ended, so that its jobs have no lease. Null: the gateway has never led. */
+  readonly term: Term | null;
+}
+
+/** The gateway that runs its group's jobs and writes their copies. */
+interface Leader {
+  readonly kind: "leader";
+  readonly group: string;
+  readonly term: Term;
+  choresDueMs: number;
+}
+
 export class Failover implements JobMirror {
   readonly #options: FailoverOptions;
   readonly #closed = new AbortController();
@@ -90,19 +112,13 @@ export class Failover implements JobMirror {
     isValid: () => this.#term?.isValid() ?? true,
     renewed: async (signal) => this.#term?.renewed(signal),
   };
-  #group: string | null;
-  #isMarked: boolean;
-  /** The last term stays here when it has ended, so that nothing takes the gateway for a spare. */
-  #term: Term | null = null;
-  #isLeading = false;
+  #role: Spare | Follower | Leader;
   #isClosing = false;
   /** Whether a statement has waited in vain. The next ones do not wait for the same thing. */
   #isStuck = false;
   /** Whether the folder has brought jobs that the cluster does not have yet. */
   #hasOwnJobs = false;
-  #hasReachedCluster = false;
   #obstacles = new Map<string, string>();
-  #choresDueMs = 0;
   #failure: string | null = null;
 
   constructor(options: FailoverOptions) {
@@ -114,8 +130,11 @@ export class Failover implements JobMirror {
         `set it to ${mark.group}, or choose another folder in state.dir`,
       );
     this.#options = options;
-    this.#group = mark?.group ?? group;
-    this.#isMarked = mark !== null;
+    const ownGroup = mark?.group ?? group;
+    this.#role =
+      ownGroup === null
+        ? { kind: "spare", hasReachedCluster: false, retryAtMs: 0 }
+        : { kind: "follower", group: ownGroup, isMarked: mark !== null, term: null };
     this.#clientId = mark?.clientId ?? `sql-${random.bytes(8).toString("hex")}`;
     this.#topics = new JobTopics({ ...options, signal: this.#closed.signal });
     const client = { ...cluster, clientId: this.#clientId };
@@ -125,9 +144,21 @@ export class Failover implements JobMirror {
     this.#firstObjectCount = this.#files.objectCount;
   }
 
+  get #group(): string | null {
+    return this.#role.kind === "spare" ? null : this.#role.group;
+  }
+
+  get #term(): Term | null {
+    return this.#role.kind === "spare" ? null : this.#role.term;
+  }
+
+  get #isLeading(): boolean {
+    return this.#role.kind === "leader";
+  }
+
   /** Whether this gateway answers requests itself. */
   get isInCharge(): boolean {
-    return this.#group === null || this.#isLeading;
+    return this.#role.kind !== "follower";
   }
 
   /** The gateway that leads this one's group, if it is another. */
@@ -155,7 +186,8 @@ export class Failover implements JobMirror {
   async start(waitMs: number): Promise<void> {
     const { directory, disk, jobs, timers } = this.#options;
     if (this.#group === null) await jobs.resume(new Map());
-    this.#hasOwnJobs = !this.#isMarked && jobFoldersIn(disk, directory).length > 0;
+    const isMarked = this.#role.kind === "follower" && this.#role.isMarked;
+    this.#hasOwnJobs = !isMarked && jobFoldersIn(disk, directory).length > 0;
     const first = this.#step();
     void first.then(async () => {
       while (!this.#isClosing)
@@ -230,7 +262,7 @@ export class Failover implements JobMirror {
   }
 
   get #isHopefulSpare(): boolean {
-    return this.#group === null && this.#hasReachedCluster && this.#failure === null;
+    return this.#role.kind === "spare" && this.#role.hasReachedCluster && this.#failure === null;
   }
 
   #hasWork(): boolean {
@@ -242,11 +274,13 @@ export class Failover implements JobMirror {
   #step(isRollCall = false): Promise<void> {
     const { clock, logger } = this.#options;
     return this.#steps.run(async () => {
-      const isRefusedSpare = this.#group === null && clock.monotonicMs() < this.#choresDueMs;
+      const isRefusedSpare = this.#role.kind === "spare" && clock.monotonicMs() < this.#role.retryAtMs;
       if (this.#isClosing || isRefusedSpare) return;
       try {
-        if (this.#isLeading) await this.#lead(this.#term!);
-        if (!this.#isLeading) await (this.#group === null ? this.#findGroup(isRollCall) : this.#follow(this.#group));
+        if (this.#role.kind === "leader") await this.#lead(this.#role);
+        // A leader that has lost its group follows in the same step.
+        if (this.#role.kind === "follower") await this.#follow(this.#role);
+        else if (this.#role.kind === "spare") await this.#findGroup(this.#role, isRollCall);
         this.#failure = null;
       } catch (err) {
         if (this.#isClosing) return;
@@ -257,15 +291,15 @@ export class Failover implements JobMirror {
         if (this.#isLeading) return;
         // Another gateway may be able to lead.
         await this.#election.leave();
-        if (!isUnavailable(err))
-          this.#choresDueMs = clock.monotonicMs() + housekeepingMs(this.#options.timers, choresMs);
+        if (this.#role.kind === "spare" && !isUnavailable(err))
+          this.#role.retryAtMs = clock.monotonicMs() + housekeepingMs(this.#options.timers, choresMs);
       }
     });
   }
 
-  async #findGroup(isRollCall: boolean): Promise<void> {
+  async #findGroup(spare: Spare, isRollCall: boolean): Promise<void> {
     await this.#topics.refresh("read_committed");
-    this.#hasReachedCluster = true;
+    spare.hasReachedCluster = true;
     if (this.#hasWork()) return this.#found();
     if (this.#topics.gateways.size === 0) return;
     await this.#ask(null, this.#adoptable(), isRollCall);
@@ -277,7 +311,7 @@ export class Failover implements JobMirror {
     if (this.#election.held !== held || !this.#adoptable().includes(held)) return;
     await this.#ask(held);
     if (this.#election.held !== held || this.#hasWork()) return;
-    this.#group = held;
+    this.#role = { kind: "follower", group: held, isMarked: false, term: null };
     await this.#topics.create();
     await this.#takeOver(held);
   }
@@ -304,10 +338,10 @@ export class Failover implements JobMirror {
     }
   }
 
-  async #follow(group: string): Promise<void> {
+  async #follow({ group, isMarked, term }: Follower): Promise<void> {
     const { admin, logger } = this.#options;
     // The folder is locked, so a member with its client id is a process that has ended.
-    if (this.#isMarked && this.#term === null && !this.#election.hasJoined)
+    if (isMarked && term === null && !this.#election.hasJoined)
       await unlessAborted(
         removePredecessors(admin, sqlGatewaysGroup, (id) => id === this.#clientId),
         this.#closed.signal,
@@ -328,11 +362,12 @@ export class Failover implements JobMirror {
   async #takeOver(group: string): Promise<void> {
     const { clock, directory, disk, findHome, jobs, logger, random } = this.#options;
     const clientId = this.#clientId;
+    const former = this.#role;
     const term = new Term({ ...this.#options, group, election: this.#election, signal: this.#closed.signal });
     try {
       const home = await findHome();
       const before = await term.begin();
-      if (before !== undefined && this.#group !== null) await this.#load(term, before, home);
+      if (before !== undefined && former.kind === "follower") await this.#load(former, term, before, home);
       const { topicId } = term;
       await term.announce({
         term: random.bytes(8).toString("hex"),
@@ -347,24 +382,22 @@ export class Failover implements JobMirror {
       await term.end();
       throw error;
     }
-    const hasResumed = this.#group === null;
-    this.#group = group;
-    this.#isMarked = true;
-    this.#term = term;
-    this.#choresDueMs = clock.monotonicMs() + housekeepingMs(this.#options.timers, choresMs);
-    if (!hasResumed)
+    this.#role = { kind: "follower", group, isMarked: true, term };
+    const choresDueMs = clock.monotonicMs() + housekeepingMs(this.#options.timers, choresMs);
+    // A spare has resumed the jobs of its folder at its start.
+    if (former.kind !== "spare")
       await jobs.resume(this.#obstacles).catch(async (error: unknown) => {
         await term.end();
         throw error;
       });
-    this.#isLeading = true;
+    this.#role = { kind: "leader", group, term, choresDueMs };
     logger.info({ group }, "this gateway runs the jobs of its group");
     void this.#saveFiles(true);
   }
 
-  async #load(term: Term, before: GatewayRecord, home: JobHome): Promise<void> {
+  async #load({ isMarked }: Follower, term: Term, before: GatewayRecord, home: JobHome): Promise<void> {
     const isCurrent = before.clientId === this.#clientId && before.topicId === term.topicId;
-    const folder = isCurrent ? "current" : this.#isMarked ? "outdated" : "new";
+    const folder = isCurrent ? "current" : isMarked ? "outdated" : "new";
     const loader = new JobLoader(this.#options, term, home);
     const aliases = loader.aliases();
     this.#files.load(term, folder, (text) => movedStatement(text, before.home, home, aliases));
@@ -377,17 +410,18 @@ export class Failover implements JobMirror {
       if (chain === null) await new JobChains(this.#options, term, id).remove();
   }
 
-  async #lead(term: Term): Promise<void> {
+  async #lead(leader: Leader): Promise<void> {
+    const { group, term } = leader;
     const { clock, jobs, logger, texts } = this.#options;
-    await this.#ask(this.#group);
+    await this.#ask(group);
     await (this.leaderUrl === null && !term.isEnded ? term.confirm() : term.end());
     if (term.isEnded) {
-      this.#isLeading = false;
-      logger.warn({ group: this.#group }, "another gateway has taken over, so the jobs end here");
+      this.#role = { kind: "follower", group, isMarked: true, term };
+      logger.warn({ group }, "another gateway has taken over, so the jobs end here");
       return jobs.abandon();
     }
-    if (clock.monotonicMs() < this.#choresDueMs || !term.isValid()) return;
-    this.#choresDueMs = clock.monotonicMs() + housekeepingMs(this.#options.timers, choresMs);
+    if (clock.monotonicMs() < leader.choresDueMs || !term.isValid()) return;
+    leader.choresDueMs = clock.monotonicMs() + housekeepingMs(this.#options.timers, choresMs);
     // Writes wait for the lease, which only a later step can confirm. So no step may wait for them.
     void this.#saveFiles(true);
     const ids = [...this.#obstacles.keys()].filter((id) => texts.open(id, term.get("definition", id)) !== null);

@@ -3,10 +3,11 @@
 
 import { type Clock, sleep, type TimerHandle, type Timers, unlessAborted } from "@blumfeld/core/base";
 import type { ConnectorHost, Source } from "../connectors/connector.ts";
-import { type WorkBudget, withinBudget } from "../operators/base/work-meter.ts";
-import { Backlogs, type ExchangeMessage, sendHeldBack } from "../operators/index.ts";
+import type { WorkBudget } from "../operators/base/work-meter.ts";
+import { type ExchangeMessage, sendHeldBack } from "../operators/index.ts";
 import { repeat } from "../repeat.ts";
 import { align } from "./alignment.ts";
+import { CatchUp } from "./catch-up.ts";
 import { Gate } from "./gate.ts";
 import type { PlannedSource, RunnablePlan } from "./runnable-plan.ts";
 import { type AwaitedSplit, SourceFeed } from "./source-feed.ts";
@@ -84,8 +85,6 @@ export interface Drained {
 const clockMsDefault = 1000;
 /** How many rows may wait in lookup joins for an answer before the sources wait too. */
 const lookUpsMax = 10_000;
-/** How often the size of growing records is estimated again. */
-const measureMs = 100;
 
 export class SubtaskRun {
   readonly memory: StateMemory;
@@ -100,15 +99,8 @@ export class SubtaskRun {
   readonly #reads: Promise<void>[] = [];
   #onAcknowledged: (() => void)[] = [];
   #isWaitingForSinks = false;
-  readonly #backlogs = new Backlogs();
-  /** Set while backlogs are worked off or records are evicted. The sources wait meanwhile. It does not reject. */
-  #catchingUp: Promise<void> | null = null;
-  /** The work that has come during an eviction. Null: there is none at present. */
-  #postponed: (() => void)[] | null = null;
+  readonly #catchUp: CatchUp;
   readonly #slice: TimeSlice;
-  /** The work of timers that waits for the backlogs' end. A busy job may have a backlog whenever a timer fires. */
-  readonly #dueWork = new Set<() => void>();
-  #measureAtMs = 0;
   #hasReadAll = false;
 
   constructor(options: SubtaskOptions, owner: SubtaskOwner) {
@@ -116,9 +108,6 @@ export class SubtaskRun {
     this.#options = options;
     this.#slice = new TimeSlice(options);
     this.#owner = owner;
-    // Subtasks that each wait for the other's backlog would never go on.
-    if (plan.canPause === true && plan.divided === undefined)
-      for (const { backlog } of plan.operators) backlog.all = this.#backlogs;
     this.memory = new StateMemory({
       operators: plan.operators,
       results: owner.results,
@@ -131,9 +120,21 @@ export class SubtaskRun {
       heap,
       fail: (error) => owner.fail(error),
     });
+    this.#catchUp = new CatchUp({
+      plan,
+      memory: this.memory,
+      budget: options.budget,
+      clock: options.clock,
+      signal: owner.signal,
+      fail: (error) => owner.fail(error),
+      isPaused: () => this.isPaused,
+      turn: () => this.#turn(),
+      moment: () => this.#moment(),
+      room: () => this.#roomInSinks(owner.roomForBacklog?.() ?? null),
+    });
     plan.divided?.exchanges.connect({
       send: (to, message) => owner.send(to, message),
-      flushSoon: () => timers.nextTurn(() => this.#work(() => plan.divided!.exchanges.flush())),
+      flushSoon: () => timers.nextTurn(() => this.#catchUp.work(() => plan.divided!.exchanges.flush())),
       takesRows: () => this.#takesRows(),
     });
   }
@@ -184,18 +185,8 @@ export class SubtaskRun {
   }
 
   /** Runs steps that load records, and evicts them whenever the cache is full. Call this before `run`. */
-  async restore<Result>(steps: Iterator<void, Result>): Promise<Result> {
-    const { cache } = this.memory;
-    for (;;) {
-      const step = steps.next();
-      if (step.done === true) {
-        await this.#inTurns(cache.finishRestoring());
-        return step.value;
-      }
-      this.memory.refresh();
-      if (cache.isFull) await this.#inTurns(cache.evict());
-      await this.#turn();
-    }
+  restore<Result>(steps: Iterator<void, Result>): Promise<Result> {
+    return this.#catchUp.restore(steps);
   }
 
   /** Reads the sources to their end. `savedOf` returns what the source at a place in the plan has saved for the checkpoint from which the run begins. */
@@ -210,10 +201,10 @@ export class SubtaskRun {
 
   /** Works off a message of another subtask. */
   receive(from: number, message: ExchangeMessage): void {
-    this.#work(() => {
+    this.#catchUp.work(() => {
       this.#options.plan.divided!.exchanges.receive(from, message);
       if (message.kind === "acknowledgement") for (const wake of this.#onAcknowledged.splice(0)) wake();
-      else if (!this.#hasEnoughRows() && !this.isPaused) void this.#catchUp();
+      else if (!this.#hasEnoughRows() && !this.isPaused) void this.#catchUp.begin();
     });
   }
 
@@ -235,13 +226,13 @@ export class SubtaskRun {
   async drain(watermarks: readonly number[] = []): Promise<Drained> {
     const { plan } = this.#options;
     const exchanges = plan.divided?.exchanges;
-    if (this.#catchingUp !== null) await this.#caughtUp();
+    if (!this.#catchUp.isIdle) await this.#caughtUp();
     if (exchanges !== undefined) exchanges.isDraining = true;
     const keyed = plan.divided?.keyed.map((index) => plan.operators[index]!) ?? [];
     for (const [at, watermark] of watermarks.entries()) keyed[at]!.catchUp(watermark);
     for (;;) {
       exchanges?.flush();
-      if (!this.#backlogs.isEmpty || this.#catchingUp !== null) await this.#caughtUp();
+      if (!this.#catchUp.isIdle) await this.#caughtUp();
       else if (plan.waitingCount > 0) await this.#moment();
       else if (sendHeldBack(plan.operators)) continue;
       else if (exchanges?.isAcknowledged === false) await this.#acknowledgement();
@@ -263,7 +254,7 @@ export class SubtaskRun {
   async close(): Promise<void> {
     for (const timer of this.#timers) timer.cancel();
     this.#options.plan.close?.();
-    await Promise.allSettled([...this.#reads, this.#catchingUp]);
+    await Promise.allSettled([...this.#reads, this.#catchUp.running]);
   }
 
   #startTimers(): void {
@@ -276,7 +267,7 @@ export class SubtaskRun {
       this.memory.check();
       this.memory.cache.retry();
       // Another job may need this one's share of the heap.
-      if (!this.isPaused) void this.#catchUp();
+      if (!this.isPaused) void this.#catchUp.begin();
     });
     for (const { feed, source } of this.sources.values()) {
       const timeoutMs = source.idleTimeoutMs ?? idleTimeoutMs;
@@ -306,7 +297,7 @@ export class SubtaskRun {
     const { signal } = this.#owner;
     signal.throwIfAborted();
     this.#slice.onWork();
-    const wait = this.#gate.opened() ?? (this.#backlogs.isEmpty ? this.#catchingUp : this.#catchUp());
+    const wait = this.#gate.opened() ?? this.#catchUp.finish();
     return wait === null ? null : unlessAborted(wait, signal);
   }
 
@@ -330,7 +321,7 @@ export class SubtaskRun {
     const { plan } = this.#options;
     const { signal } = this.#owner;
     signal.throwIfAborted();
-    const catchingUp = this.isPaused ? null : this.#catchUp();
+    const catchingUp = this.isPaused ? null : this.#catchUp.begin();
     if (catchingUp !== null) await catchingUp;
     await this.#roomInSinks(this.#owner.sinksRoom?.() ?? null);
     while (plan.divided?.exchanges.hasRoom === false) await this.#acknowledgement();
@@ -346,71 +337,8 @@ export class SubtaskRun {
   }
 
   async #caughtUp(): Promise<void> {
-    await (this.#backlogs.isEmpty ? this.#catchingUp : this.#catchUp());
+    await this.#catchUp.finish();
     this.#owner.signal.throwIfAborted();
-  }
-
-  /**
-   * Begins to work off the operators' backlogs and to evict records, if there is need. Returns null if there is none.
-   * Must not be called while a checkpoint takes the state.
-   */
-  #catchUp(): Promise<void> | null {
-    if (this.#catchingUp !== null) return this.#catchingUp;
-    this.#backlogs.resetCount();
-    if (this.#owner.signal.aborted || (this.#backlogs.isEmpty && !this.#isCacheFull())) return null;
-    this.#catchingUp = this.#workOff().catch((error: unknown) => this.#owner.fail(error));
-    return this.#catchingUp;
-  }
-
-  async #workOff(): Promise<void> {
-    const { budget } = this.#options;
-    const { signal } = this.#owner;
-    try {
-      for (;;) {
-        // This also lets the caller end its present work first.
-        await this.#turn();
-        if (this.#isCacheFull()) await this.#evict();
-        for (const work of this.#dueWork) {
-          if (this.isPaused || !this.#backlogs.isEmpty) break;
-          this.#dueWork.delete(work);
-          this.#work(work);
-        }
-        if (this.#backlogs.isEmpty) return;
-        await this.#roomInSinks(this.#owner.roomForBacklog?.() ?? null);
-        const wait = this.memory.room() ?? budget?.ready() ?? null;
-        if (wait !== null) await unlessAborted(wait, signal);
-        else if (!signal.aborted) withinBudget(budget, () => this.#backlogs.resumeNext());
-      }
-    } finally {
-      this.#catchingUp = null;
-    }
-  }
-
-  #isCacheFull(): boolean {
-    const nowMs = this.#options.clock.monotonicMs();
-    if (nowMs >= this.#measureAtMs) {
-      this.memory.refresh();
-      this.#measureAtMs = nowMs + measureMs;
-    }
-    return this.memory.cache.isFull;
-  }
-
-  async #evict(): Promise<void> {
-    const { budget, plan } = this.#options;
-    const postponed: (() => void)[] = [];
-    this.#postponed = postponed;
-    // What operators hold back refers to their records, and the answers of lookup joins would make them work meanwhile.
-    do {
-      while (plan.waitingCount > 0) await this.#moment();
-      withinBudget(budget, () => sendHeldBack(plan.operators));
-    } while (plan.waitingCount > 0);
-    await this.#inTurns(this.memory.cache.evict());
-    this.#postponed = null;
-    for (const work of postponed) this.#work(work);
-  }
-
-  async #inTurns(steps: Iterator<void>): Promise<void> {
-    while (steps.next().done !== true) await this.#turn();
   }
 
   /** Resolves when all sinks have room and few rows wait in lookup joins. `room`: what `sinksRoom` has returned. */
@@ -429,7 +357,7 @@ export class SubtaskRun {
     this.#roomInSinks(room).then(
       () => {
         this.#isWaitingForSinks = false;
-        this.#work(() => plan.divided!.exchanges.acknowledge());
+        this.#catchUp.work(() => plan.divided!.exchanges.acknowledge());
       },
       (error: unknown) => this.#owner.fail(error),
     );
@@ -452,20 +380,6 @@ export class SubtaskRun {
    * have these rows in the state of the operators, but not in what the sinks have prepared.
    */
   #betweenCheckpoints(work: () => void): void {
-    if (this.isPaused) return;
-    if (this.#catchingUp === null && this.#backlogs.isEmpty) this.#work(work);
-    else this.#dueWork.add(work);
-    if (!this.#backlogs.isEmpty) void this.#catchUp();
-  }
-
-  /** Does work for the operators, unless the run has ended. An error ends the run. */
-  #work(work: () => void): void {
-    if (this.#owner.signal.aborted) return;
-    if (this.#postponed !== null) return void this.#postponed.push(work);
-    try {
-      withinBudget(this.#options.budget, work);
-    } catch (error) {
-      this.#owner.fail(error);
-    }
+    if (!this.isPaused) this.#catchUp.whenIdle(work);
   }
 }
