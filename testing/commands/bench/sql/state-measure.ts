@@ -15,7 +15,6 @@ export const sqlStateFigures: readonly Figure[] = [
 ];
 
 const scriptFor = (keyCount: number, folder: string): string => `
-SET 'state.backend.type' = 'rocksdb';
 SET 'io.tmp.dirs' = '${folder}';
 SET 'table.dml-sync' = 'true';
 CREATE TABLE numbers (n BIGINT) WITH ('connector' = 'datagen', 'rows-per-second' = '100000000',
