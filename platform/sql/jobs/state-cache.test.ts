@@ -1,12 +1,23 @@
 // Tests whole jobs whose state is larger than their cache, and whose rows make many rows.
 import { MemoryDisk } from "@blumfeld/host/disk";
 import { systemHeap, systemTimers } from "@blumfeld/host/process";
+import { MemoryStore } from "@blumfeld/state";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { type Connector, type Sink, sinkOnly } from "../connectors/connector.ts";
-import { type Row, RowOperator, rowKinds, StateTable } from "../operators/index.ts";
+import {
+  Aggregates,
+  GroupAggregate,
+  plainOnly,
+  type Row,
+  RowOperator,
+  rowKinds,
+  ScratchStore,
+  StateTable,
+} from "../operators/index.ts";
 import { SqlEngine } from "../session/engine.ts";
 import { plainEngine } from "../session/test-support/plain-engine.ts";
 import { ScratchFolder } from "./scratch-folder.ts";
+import { StateCache } from "./state-cache.ts";
 
 const numbers = (name: string, count: number): string => `CREATE TABLE ${name} (n INT) WITH ('connector' = 'datagen',
   'rows-per-second' = '100000000', 'fields.n.kind' = 'sequence', 'fields.n.start' = '1', 'fields.n.end' = '${count}')`;
@@ -178,4 +189,34 @@ test("no lookup is open during an eviction, although a mini-batch has held rows 
   await runner.execute(`INSERT INTO nowhere SELECT r.n, c FROM (SELECT n, COUNT(*) AS c, PROCTIME() AS p FROM t GROUP BY n) g
     JOIN remote FOR SYSTEM_TIME AS OF g.p AS r ON r.n = g.n`);
   expect([...new Set(openCounts), engine.jobs.all()[0]!.status.written]).toEqual([0, [50]]);
+});
+
+test.each([
+  ["large groups that have come back stay in memory", 20_000, false, 1],
+  ["small groups that have come back are evicted again", 1000, false, 3],
+  ["with rocksdb, large groups are evicted again too", 20_000, true, 3],
+])("%s", (_, length, evictsLargeGroups, evictionCount) => {
+  const operator = new GroupAggregate({
+    groupBy: [0, 1],
+    aggregates: new Aggregates([]),
+    retracts: false,
+    sendsBefore: false,
+    ttlMs: 0,
+    isBatch: false,
+  });
+  const store = new ScratchStore(new MemoryStore(), plainOnly);
+  const open = vi.fn(() => store);
+  const limits = { recordsMax: 4, bytesMax: Number.POSITIVE_INFINITY, shareOfHeap: () => Number.POSITIVE_INFINITY };
+  const cache = new StateCache({
+    operators: [operator],
+    scratch: { open },
+    isPassing: false,
+    evictsLargeGroups,
+    ...limits,
+  });
+  for (let round = 0; round < 3; round++) {
+    for (const key of upTo(10)) operator.onRow(rowKinds.insert, [key, "x".repeat(length)]);
+    if (cache.isFull) Array.from(cache.evict());
+  }
+  expect(open).toHaveBeenCalledTimes(evictionCount);
 });

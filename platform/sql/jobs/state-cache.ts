@@ -1,4 +1,5 @@
 // Decides when the tables of a subtask leave the memory, and which. For tables with groups the memory is only a cache.
+import { sum } from "@blumfeld/core/base";
 import type { RowOperator, ScratchStore, StateRecord, StateTable } from "../operators/index.ts";
 
 type Table = StateTable<StateRecord>;
@@ -17,6 +18,8 @@ export interface StateCacheOptions {
   /** The limits of the job's settings. The cache takes at most half of each. */
   readonly recordsMax: number;
   readonly bytesMax: number;
+  /** Whether large groups are evicted even if rows need them all the time, which makes the job very slow. */
+  readonly evictsLargeGroups: boolean;
   /** Tells the heap how many bytes the cache has, and returns how many it may have. */
   readonly shareOfHeap: (bytes: number) => number;
 }
@@ -51,7 +54,7 @@ export class StateCache {
 
   /** The tables whose records can leave the memory at present. */
   get tables(): readonly Table[] {
-    return this.obstacle === null ? [...this.#owners.keys()] : [];
+    return this.obstacle === null ? this.#cached : [];
   }
 
   get isFull(): boolean {
@@ -98,10 +101,12 @@ export class StateCache {
     return opened;
   }
 
+  get #cached(): Table[] {
+    return [...this.#owners.keys()].filter((table) => this.#options.evictsLargeGroups || !table.hasLargeGroupsInUse);
+  }
+
   #candidates(): Table[] {
-    return [...this.#owners].flatMap(([table, { backlog }]) =>
-      table.countInMemory > 0 && !backlog.isInMiddle ? [table] : [],
-    );
+    return this.#cached.filter((table) => table.countInMemory > 0 && !this.#owners.get(table)!.backlog.isInMiddle);
   }
 
   get #bytesMax(): number {
@@ -113,14 +118,10 @@ export class StateCache {
   }
 
   get #bytes(): number {
-    let bytes = 0;
-    for (const table of this.#owners.keys()) bytes += bytesOf(table);
-    return bytes;
+    return sum(this.#cached, bytesOf);
   }
 
   get #records(): number {
-    let records = 0;
-    for (const table of this.#owners.keys()) records += table.countInMemory;
-    return records;
+    return sum(this.#cached, ({ countInMemory }) => countInMemory);
   }
 }

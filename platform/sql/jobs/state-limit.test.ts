@@ -206,7 +206,8 @@ test.each([
 ])("the limit counts bytes, so it stops wide rows and not narrow ones: %s %s", async (mode, query) => {
   const settings = { "blumfeld.state.bytes.max": "2 mb", "execution.runtime-mode": mode };
   await run(query, 10, settings);
-  await expect(run(query, 3000, settings)).rejects.toThrow(/bytes\.max allows 2048 kB\. .*table\.exec\.state\.ttl/);
+  const advice = mode === "batch" ? "read fewer rows" : "table.exec.state.ttl";
+  await expect(run(query, 3000, settings)).rejects.toThrow(new RegExp(`bytes.max allows 2048 kB.*${advice}`));
 });
 
 test("large checkpoints of a job without a folder are in a temporary one until the job ends", async () => {

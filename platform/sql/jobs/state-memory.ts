@@ -11,6 +11,7 @@ export interface StateMemoryOptions {
   readonly operators: readonly RowOperator[];
   readonly results?: WaitingResults | undefined;
   readonly isPassing: boolean;
+  readonly isBatch?: boolean | undefined;
   readonly scratch?: ScratchSpace | undefined;
   /** How many records the operators may have in memory. Default: any number. */
   readonly recordsMax?: number | undefined;
@@ -44,6 +45,7 @@ export class StateMemory implements HeapUser {
       isPassing: options.isPassing,
       recordsMax: options.evictsAtLimits === true ? this.#recordsMax : Number.POSITIVE_INFINITY,
       bytesMax: options.evictsAtLimits === true ? this.#bytesMax : Number.POSITIVE_INFINITY,
+      evictsLargeGroups: options.evictsAtLimits === true,
       shareOfHeap: (bytes) => options.heap.cacheBytesMax(this, bytes),
     });
   }
@@ -136,12 +138,23 @@ export class StateMemory implements HeapUser {
     // The rows of a pattern have no time to live, and are never on disk.
     if (this.#patterns.reduce((sum, { heldRowCount }) => sum + heldRowCount, 0) > records / 2)
       return "Most are rows that MATCH_RECOGNIZE holds. Let its matches end sooner with WITHIN, make sure that the watermark advances";
-    const forget = "Let it forget old ones with 'table.exec.state.ttl' = '1 d'";
+    const { isBatch, operators, scratch } = this.#options;
     const { obstacle } = this.cache;
-    if (obstacle !== null) return `They stay in memory because ${obstacle}. Make room on that disk`;
-    const isEvictable = sum(this.cache.tables, ({ gauge }) => gauge.heapBytes) > this.#heapBytes / 2;
-    if (isEvictable) return forget;
-    return `Windows other than TUMBLE, OVER, joins by time and the values of one group must fit into memory. ${forget}`;
+    if (obstacle !== null)
+      return `They stay in memory because ${obstacle}. Make room there, choose another folder with io.tmp.dirs or state.dir`;
+    // A time to live would make the result of a batch query wrong.
+    const shrink =
+      isBatch === true
+        ? "Let it read fewer rows or columns"
+        : "Let it forget old ones with 'table.exec.state.ttl' = '1 d'";
+    const areMost = (tables: StateCache["tables"]): boolean =>
+      sum(tables, ({ gauge }) => gauge.heapBytes) > this.#heapBytes / 2;
+    if (areMost(this.cache.tables)) return shrink;
+    if (!areMost(operators.flatMap(({ tables }) => tables.filter(({ isEvictable }) => isEvictable))))
+      return `Windows other than TUMBLE, OVER, joins by time and the values of one group must fit into memory. ${shrink}`;
+    if (scratch === undefined)
+      return "Only a job's first subtask can move them to disk. Set 'parallelism.default' = '1'";
+    return `Rows need these large groups too often to read them from disk. Use more groups with fewer values each. ${shrink}`;
   }
 
   get #evictedAtLimits(): StateCache["tables"] {

@@ -113,6 +113,7 @@ export class SubtaskRun {
       results: owner.results,
       owner: options.owner,
       isPassing: isBatch === true || plan.sinks.some(({ open, table }) => table === null && open === undefined),
+      isBatch,
       scratch,
       evictsAtLimits: options.isStateOnDisk === true,
       recordsMax: stateRecordsMax,

@@ -70,7 +70,7 @@ export class GroupAggregate extends SingleInput {
       forget: (group) => this.groups.delete(this.#keyOfResult(group.row)),
       keyOf,
       // Each row would load the only group again.
-      groups: options.groupBy.length === 0 ? undefined : onePerKey(this.groups, keyOf),
+      groups: options.groupBy.length === 0 ? undefined : { ...onePerKey(this.groups, keyOf), mayBeLarge: true },
     });
   }
 

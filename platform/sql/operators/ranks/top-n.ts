@@ -40,6 +40,7 @@ export class TopN extends SingleInput {
     const groups: RecordGroups = {
       keyOf: ([row]) => this.#keyOf(row as Row),
       memberOf: (_, id) => id,
+      mayBeLarge: true,
       isInMemory: (key) => this.#partitions.has(key),
       clear: () => this.#partitions.clear(),
     };

@@ -94,11 +94,11 @@ export class EvictedRecords {
     return this.#key(this.#groups.keyOf(own), this.#groups.memberOf?.(own, id));
   }
 
-  /** `member` is missing if a group has at most one record. */
-  find(group: RowKey, member?: RowKey): EvictedRecord | null {
+  /** Returns one record or none. `member` is missing if a group has at most one record. */
+  find(group: RowKey, member?: RowKey): readonly EvictedRecord[] {
     const key = this.#key(group, member);
     const value = this.#store.get(key);
-    return value === null ? null : this.#decoded({ key, value });
+    return value === null ? [] : [this.#decoded({ key, value })];
   }
 
   /** The records of a group, in the order of their members' bytes. */

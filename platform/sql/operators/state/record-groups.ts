@@ -11,6 +11,8 @@ export interface RecordGroups {
    * Missing: a group has at most one record.
    */
   memberOf?(values: readonly unknown[], id: number): RowKey;
+  /** Whether what one row loads may be much larger than a row, as the values of COUNT(DISTINCT) are. Default: false. */
+  readonly mayBeLarge?: boolean;
   /** Whether the group is in memory, so that `use` need not look for it on disk. */
   isInMemory(key: RowKey): boolean;
   /** Removes all records from the operator's memory. */

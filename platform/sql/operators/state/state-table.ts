@@ -65,6 +65,9 @@ export type RecordMaker<Entry> = (values: readonly unknown[]) => Entry;
 /** Marks a record that was read from the disk without leaving it. Its changes are written there at once. */
 const staysOnDisk = -1;
 
+/** Loading a larger group for one row takes many times longer than the row. */
+const largeGroupBytesMin = 8 * 1024;
+
 /** `evict` yields after this many records. */
 const evictedPerStep = 256;
 
@@ -94,6 +97,8 @@ export class StateTable<Entry extends StateRecord> {
   /** Null until the first eviction. */
   #evicted: EvictedRecords | null = null;
   #countOnDisk = 0;
+  /** How many groups have come back since the last eviction, and how many records they have. */
+  #back = { groupCount: 0, recordCount: 0 };
   /** Keys that an earlier release has stored for this table, and that the next snapshot removes from the store. */
   #outdated: Iterable<Buffer> = [];
   /** The key at which `sweepDisk` goes on, and how many records there were when it began. Null: it has looked at all records. */
@@ -130,6 +135,13 @@ export class StateTable<Entry extends StateRecord> {
     return this.#options.groups !== undefined;
   }
 
+  /** Whether most records in memory belong to large groups that have come back from the disk, and so would come back again. */
+  get hasLargeGroupsInUse(): boolean {
+    const { groupCount, recordCount } = this.#back;
+    if (this.#options.groups?.mayBeLarge !== true || 2 * recordCount <= this.countInMemory) return false;
+    return (this.gauge.heapBytes / this.countInMemory) * (recordCount / groupCount) > largeGroupBytesMin;
+  }
+
   get hasRecordsOnDisk(): boolean {
     return this.#countOnDisk > 0;
   }
@@ -160,8 +172,8 @@ export class StateTable<Entry extends StateRecord> {
     if (this.#countOnDisk === 0) return;
     const groups = this.#options.groups!;
     if (groups.isInMemory(group)) return;
-    if (groups.memberOf === undefined) return this.#takeBack(this.#evicted!.find(group));
-    for (const record of [...this.#evicted!.of(group)].sort((one, other) => one.id - other.id)) this.#takeBack(record);
+    if (groups.memberOf === undefined) this.#takeBack(this.#evicted!.find(group));
+    else this.#takeBack([...this.#evicted!.of(group)].sort((one, other) => one.id - other.id));
   }
 
   /** Loads one record of a group if it is on disk. The group's other records stay where they are. */
@@ -207,6 +219,7 @@ export class StateTable<Entry extends StateRecord> {
     }
     groups!.clear();
     this.#countOnDisk += count;
+    this.#back = { groupCount: 0, recordCount: 0 };
     this.#changed = [];
     this.#changedMax = changedMin;
     this.gauge.forgetSamples();
@@ -333,11 +346,14 @@ export class StateTable<Entry extends StateRecord> {
     this.#firstNewId = this.#nextId;
   }
 
-  #takeBack(record: EvictedRecord | null): void {
-    if (record === null) return;
-    this.#evicted!.delete(record.key);
-    this.#countOnDisk--;
-    this.#load(record);
+  #takeBack(records: readonly EvictedRecord[]): void {
+    if (records.length > 0) this.#back.groupCount++;
+    this.#back.recordCount += records.length;
+    for (const record of records) {
+      this.#evicted!.delete(record.key);
+      this.#countOnDisk--;
+      this.#load(record);
+    }
   }
 
   #load({ id, values }: StoredRecord): void {

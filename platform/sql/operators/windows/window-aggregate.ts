@@ -73,6 +73,7 @@ export class WindowAggregate extends SingleInput {
     const groups: RecordGroups = {
       keyOf: ([slice]) => slice as number,
       memberOf: ([, groupBy]) => keyOfGroup(groupBy as Row),
+      mayBeLarge: true,
       // A row needs only one member of a slice.
       isInMemory: () => false,
       clear: () => {
