@@ -125,7 +125,8 @@ afterAll(removeContainers);
 
 test("a sound cluster has no alert", async () => {
   // Whether the processes stall depends on what else this machine does.
-  await until(async () => expect(await query('ALERTS{alertname!~"BlumfeldEventLoop.*"}')).toEqual([]));
+  const alerts = 'ALERTS{alertname!~"BlumfeldEventLoop.*"}';
+  await until(async () => expect(await query(alerts), await shell("blum cluster moves")).toEqual([]));
 });
 
 test("faults of connectors, jobs, queries and their records", async () => {

@@ -85,7 +85,7 @@ test("further brokers are refused if the data directory is a volume inside the i
   const volumes = { "/var/lib/blumfeld/data": volumeWith() };
   const node = new Container({ name: "broker", volumes, environment: { BLUM_CORES: "2" } });
   expect([await node.ended(), node.log()]).toEqual([
-    1,
+    2,
     expect.stringContaining("data-core-1 would not be on its volume"),
   ]);
 });

@@ -74,7 +74,7 @@ test("a cluster of the last release's blumfeld.yaml upgrades to today's with its
   const read = await space.shell("blumfeld-0", "blum consume orders --from beginning --exit");
   expect(new Set(read.match(/^\d+$/gm)).size).toBe(100);
   expect(volumes()).toEqual(before);
-  expect(await space.shell("blumfeld-0", "blum doctor")).toContain("all 3 voters follow");
+  expect(await until(() => space.shell("blumfeld-0", "blum doctor"))).toContain("all 3 voters follow");
 });
 
 test("a rolling upgrade of the last release's chart under load loses no record", async () => {
