@@ -197,11 +197,8 @@ test("a lower count drains and unregisters the last brokers, and they get replic
   // The balancer would lift the cordons too, but may be disabled.
   await scale(5, false);
   await space.rolledOut();
-  // A plan omits a broker that does not respond, and the cluster's DNS may still have its former address for 30 s.
-  await until(async () => {
-    const plan = await shell("blum cluster balance --sample 0 --yes");
-    expect(await used(), plan).toEqual([1, 2, 3, 4, 5]);
-  });
+  const plan = await shell("blum cluster balance --sample 0 --yes");
+  expect(await used(), plan).toEqual([1, 2, 3, 4, 5]);
 });
 
 test("one node without TLS and logins, with the default services", async () => {
