@@ -38,7 +38,7 @@ export function createDoctorCommand(io: CliIo): Command {
     .action((flags: DoctorFlags) => examine(io, flags));
 }
 
-/** In a node's container, its own page is known without the option. */
+/** The metrics pages that --metrics names, or in a node's container the page of that node. */
 async function metricsPagesOf(io: CliIo, { metrics }: DoctorFlags): Promise<readonly string[]> {
   if (metrics !== undefined) return metrics.split(",");
   if (io.environment.BLUM_PUBLISHED_PORTS === undefined) return [];
@@ -49,7 +49,7 @@ async function metricsPagesOf(io: CliIo, { metrics }: DoctorFlags): Promise<read
 async function examine(io: CliIo, flags: DoctorFlags): Promise<void> {
   const certificates = new SeenCertificates();
   const starting = await checkStartingNodes(await metricsPagesOf(io, flags));
-  // Without these options, the node that has no quorum is the one that the doctor would wait for.
+  // The container's own node has no quorum, so a request to it would only run into the timeout.
   if (starting.length > 0 && flags.metrics === undefined && flags.bootstrap === undefined)
     return show(io, flags, { findings: starting, outputs: [] });
   const check = async (admin: Admin) => {

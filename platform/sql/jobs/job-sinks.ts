@@ -100,7 +100,7 @@ export class JobSinks {
     const room = this.#awaitingCount > 0 ? null : this.room();
     if (room === null) return null;
     if (this.#awaitingCount > 0) {
-      // The sources ask for room again, and meet the error then.
+      // A sink has asked for the checkpoint within `room`. If the promise rejects, the sources meet that error later.
       room.catch(() => {});
       return null;
     }

@@ -24,7 +24,7 @@ export interface StateCacheOptions {
   readonly shareOfHeap: (bytes: number) => number;
 }
 
-/** A Map has at most twice as many keys. */
+/** Half of the most keys that V8 allows in a Map. */
 const cachedRecordsMax = 2 ** 23;
 /** An eviction takes the largest tables first, and ends when the others use at most this part of the limit. */
 const keptPartMax = 0.5;
