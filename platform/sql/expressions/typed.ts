@@ -1,5 +1,7 @@
 // Typed expressions: all names are resolved and all types are known. The planner moves and splits these; `compile.ts` turns them into functions.
+
 import type { Place } from "../errors.ts";
+import type { LargeValues } from "../operators/index.ts";
 import type { SqlType } from "../types/type.ts";
 import type { Row, Value } from "../values/value.ts";
 
@@ -68,4 +70,6 @@ export interface AggregateFunction {
   readonly retract: ((accumulator: Value, args: Row) => Value) | null;
   merge(accumulator: Value, other: Value): Value;
   result(accumulator: Value): Value;
+  /** Missing: an accumulator is always stored whole. */
+  readonly large?: LargeValues | undefined;
 }

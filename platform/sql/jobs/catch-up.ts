@@ -5,11 +5,13 @@ import { type WorkBudget, withinBudget } from "../operators/base/work-meter.ts";
 import { Backlogs, sendHeldBack } from "../operators/index.ts";
 import type { RunnablePlan } from "./runnable-plan.ts";
 import type { StateMemory } from "./state-memory.ts";
+import type { StepMarker } from "./step-marker.ts";
 
 export interface CatchUpOptions {
   readonly plan: RunnablePlan;
   readonly memory: StateMemory;
   readonly budget: WorkBudget | undefined;
+  readonly stepMarker: StepMarker | undefined;
   readonly clock: Clock;
   /** Aborts when the run ends. */
   readonly signal: AbortSignal;
@@ -118,13 +120,19 @@ export class CatchUp {
         await room();
         const wait = memory.room() ?? budget?.ready() ?? null;
         if (wait !== null) await unlessAborted(wait, signal);
-        else this.work(() => this.#backlogs.resumeNext());
+        else this.work(() => this.#resumeNext());
       }
     } catch (error) {
       fail(error);
     } finally {
       this.#running = null;
     }
+  }
+
+  #resumeNext(): void {
+    const { stepMarker } = this.#options;
+    if (stepMarker === undefined) this.#backlogs.resumeNext();
+    else stepMarker.resume(() => this.#backlogs.resumeNext());
   }
 
   #isCacheFull(): boolean {

@@ -20,6 +20,7 @@ import { positionText, type RecordPosition } from "../connectors/kafka/failed-re
 import { Checkpoints } from "./checkpoints.ts";
 import type { JobGuarantee } from "./job-guarantee.ts";
 import type { ReasonCount } from "./reason-counts.ts";
+import type { Step } from "./step-marker.ts";
 
 export interface JobNoticesOptions {
   /** The job's state, which may be opened again after a failed write. */
@@ -32,6 +33,7 @@ export interface JobNoticesOptions {
 }
 
 const owner = "job";
+const heldBackSubject = "held-back";
 
 export class JobNotices {
   readonly drops: DropNotice;
@@ -40,7 +42,7 @@ export class JobNotices {
   #store: NoticeStore;
   #isEnded = false;
   #changedCount = 0;
-  /** Wakes the sources that wait for the dismissal of a notice. */
+  /** Wakes those that wait for the dismissal of a notice. */
   readonly #waiting: (() => void)[] = [];
 
   constructor(options: JobNoticesOptions) {
@@ -87,6 +89,20 @@ export class JobNotices {
     return this.#boardOf(`${table}:`).raise({ subject: `stopped:${split}`, kind: "missing", table, text });
   }
 
+  onFatalStep({ from, split, to }: Step): Promise<void> {
+    const text = `The gateway has ended twice while this job processed the positions ${Math.max(from, 0)} to ${to} of ${split}. The job is held back so that the others can run, and its results lack all records from there on. Change the job or its functions, or enlarge the heap. Dismissing this notice lets the job continue.`;
+    return this.raise({ subject: heldBackSubject, kind: "missing", text });
+  }
+
+  /** The text of the notice from `onFatalStep`, until it is dismissed. */
+  get heldBack(): string | undefined {
+    return this.#store.of(owner).find(({ subject }) => subject === heldBackSubject)?.text;
+  }
+
+  nextDismissal(): Promise<void> {
+    return new Promise((resolve) => this.#waiting.push(resolve));
+  }
+
   /** The notice does not quote the error, which may quote the record. */
   onSkip(record: RecordPosition): Promise<void> {
     const text = `The job has skipped records of ${record.topic} at which it fails, so its results lack them. The last one is in ${positionText(record)}; the log has each one with its error.`;
@@ -123,8 +139,7 @@ export class JobNotices {
     if (this.#options.onWarning !== undefined)
       return raiseGap(board, gap, { continuation: "Reading continues there." });
     await raiseGap(board, gap);
-    while (board.list().some(({ subject }) => subject === divergedSubject(gap)))
-      await new Promise<void>((resolve) => this.#waiting.push(resolve));
+    while (board.list().some(({ subject }) => subject === divergedSubject(gap))) await this.nextDismissal();
   }
 
   /** A board whose subjects begin with `prefix`. Repairs are left out: those of connectors name a Connect worker's. */

@@ -32,7 +32,7 @@ import { figuresOf, type SubtaskFigures, sumOfFigures } from "./subtask-figures.
 import { type SubtaskOptions, SubtaskRun } from "./subtask-run.ts";
 
 export interface JobRunOptions extends Omit<SubtaskOptions, "scratch"> {
-  /** Where the first subtask evicts records to. Missing: all stay in memory. */
+  /** Where the job evicts records to. Missing: all stay in memory. */
   readonly scratch?: ScratchFolderOptions | undefined;
   readonly name: string;
   readonly store: StateStore;
@@ -224,6 +224,7 @@ export class JobRun {
       await this.#checkpointing.settled();
       await this.#sinks.close();
       this.#own.memory.release();
+      this.#options.stepMarker?.close();
       await this.#scratch
         ?.remove()
         .catch((err: unknown) => logger.warn({ err }, "a job's evicted state could not be removed"));
@@ -304,6 +305,7 @@ export class JobRun {
       saved,
       sourceNumbers: plan.sources.map((_, place) => checkpoints.sourceNumber(place)),
       operatorNumbers: plan.operators.map((_, place) => checkpoints.operatorNumber(place)),
+      scratchDirectory: this.#scratch?.directoryForSubtasks(),
     });
   }
 

@@ -8,6 +8,7 @@ import type { MirroredJob } from "./job-mirror.ts";
 import { type Turn, writeSavepoint } from "./savepoint.ts";
 import type { ScratchFolderOptions } from "./scratch-folder.ts";
 import { SpillingStore } from "./spilling-store.ts";
+import { StepMarker } from "./step-marker.ts";
 import type { TemporaryFolder } from "./temporary-folders.ts";
 
 export interface JobStoreOptions {
@@ -69,6 +70,13 @@ export class JobStore {
 
   get scratch(): ScratchFolderOptions | undefined {
     return this.#options.scratch;
+  }
+
+  /** Missing: no later process continues the job. */
+  openStepMarker(): StepMarker | undefined {
+    const { directory, disk, id, logger, scratch } = this.#options;
+    if (directory === null || scratch === undefined) return undefined;
+    return new StepMarker(disk, `${scratch.directory}/${id}.step`, logger.child({ id }));
   }
 
   get state(): StateStore {

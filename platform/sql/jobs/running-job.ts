@@ -396,6 +396,9 @@ export class RunningJob {
     try {
       await this.#prepareState();
       if (idleState !== undefined) return await this.#halt(idleState);
+      // Nobody can dismiss a notice of a program that only prints warnings.
+      const stepMarker = this.#options.onWarning === undefined ? this.#beginning.store.openStepMarker() : undefined;
+      if (stepMarker?.twiceFatal !== undefined || this.notices.heldBack !== undefined) await this.#holdBack(stepMarker);
       this.#admission =
         (this.#job.guard ?? this.#beginning.store.mirrored) && unlessAborted(this.#admit(), this.#ending.signal);
       const login = this.#admission && (await this.#admission);
@@ -411,7 +414,7 @@ export class RunningJob {
       const crashWatch = await this.notices.watchCrashes(this.#host.delivery);
       // If the job was ended meanwhile, nothing would end this run.
       this.#ending.signal.throwIfAborted();
-      const run = this.#startRun(lookUps, crashWatch);
+      const run = this.#startRun(lookUps, { crashWatch, stepMarker });
       const noted = aliases?.note();
       const end = await run.run().finally(() => {
         runEnd.abort();
@@ -431,6 +434,17 @@ export class RunningJob {
       if (this.#isFinal(error)) await this.#halt("FAILED");
       else onFailed(errorMessage(error));
     }
+  }
+
+  /** Waits until somebody dismisses the notice of a job that has ended its process twice. */
+  async #holdBack(stepMarker: JobRunOptions["stepMarker"]): Promise<void> {
+    const { notices } = this;
+    if (stepMarker?.twiceFatal !== undefined) await notices.onFatalStep(stepMarker.twiceFatal);
+    stepMarker?.close();
+    if (notices.heldBack === undefined || this.#options.onWarning !== undefined) return;
+    this.#phase = "RESTARTING";
+    this.#error = new SqlError("run", notices.heldBack);
+    while (notices.heldBack !== undefined) await unlessAborted(notices.nextDismissal(), this.#ending.signal);
   }
 
   /** A job that has gone to another gateway has not failed. It is about to be abandoned. */
@@ -505,7 +519,7 @@ export class RunningJob {
     else this.#settle.resolve();
   }
 
-  #startRun(lookUps: LookUp[], crashWatch: JobRunOptions["crashWatch"]): JobRun {
+  #startRun(lookUps: LookUp[], watches: Pick<JobRunOptions, "crashWatch" | "stepMarker">): JobRun {
     const { clock, connectorsWith, forms, timers } = this.#options;
     const connectors = this.#login === undefined ? this.#options.connectors : connectorsWith!(this.#login.registry);
     const { name, plan, settings, subtasks } = this.#job;
@@ -549,7 +563,7 @@ export class RunningJob {
       owner: this.owner,
       proofs: this.proofs,
       dropNotice: this.notices.drops,
-      crashWatch,
+      ...watches,
       noticeChanges: this.#job.standing && (() => this.notices.onChanges(this.#host.changedValues)),
       provesFreshness: this.proofs !== undefined,
     });

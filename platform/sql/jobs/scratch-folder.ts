@@ -1,6 +1,6 @@
 // The folder for the records that one run of a job has evicted from memory. It is created when it is first needed.
 import { type Disk, DiskError, mebibyte } from "@blumfeld/core/base";
-import { type DiskStoreOptions, openDiskStore, type StateStore } from "@blumfeld/state";
+import { BlockCache, type DiskStoreOptions, openDiskStore, type StateStore } from "@blumfeld/state";
 import { type ObjectForms, ScratchStore } from "../operators/index.ts";
 import type { ScratchSpace } from "./state-cache.ts";
 import type { TemporaryFolder } from "./temporary-folders.ts";
@@ -17,10 +17,25 @@ export interface ScratchFolderOptions {
 /** The space that is left for checkpoints and for whatever else uses the disk. Queries give way before jobs do. */
 const freeBytesMin = { passing: 512 * mebibyte, lasting: 128 * mebibyte } as const;
 
+/** The memory for the scratch store of a subtask that runs in another thread: once for reading, and once for writing. */
+const subtaskMemoryBytes = 16 * mebibyte;
+
+/** `directory` is what `directoryForSubtasks` has returned. The first subtask removes it. */
+export const subtaskScratch = (disk: Disk, directory: string, index: number): ScratchFolderOptions => ({
+  disk,
+  directory,
+  createFolder() {
+    disk.makeDirectory(`${directory}/${index}`);
+    return { path: `${directory}/${index}`, remove: async () => {} };
+  },
+  memory: { cache: new BlockCache(subtaskMemoryBytes), memtableBytes: subtaskMemoryBytes },
+});
+
 export class ScratchFolder implements ScratchSpace {
   readonly #options: ScratchFolderOptions;
   readonly #forms: ObjectForms;
   #folder: TemporaryFolder | null = null;
+  #ofSubtasks: TemporaryFolder | null = null;
   #store: StateStore | null = null;
   #scratch: ScratchStore | null = null;
 
@@ -52,9 +67,21 @@ export class ScratchFolder implements ScratchSpace {
     }
   }
 
+  /** Creates the folder for the other subtasks. If that fails, their records stay in memory. */
+  directoryForSubtasks(): string | undefined {
+    try {
+      this.#ofSubtasks = this.#options.createFolder();
+      return this.#ofSubtasks.path;
+    } catch (error) {
+      if (error instanceof DiskError) return undefined;
+      throw error;
+    }
+  }
+
   async remove(): Promise<void> {
     await this.#store?.close();
     await this.#folder?.remove();
+    await this.#ofSubtasks?.remove();
   }
 }
 

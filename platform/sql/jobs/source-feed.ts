@@ -6,6 +6,7 @@ import { type WorkBudget, withinBudget } from "../operators/base/work-meter.ts";
 import { endOfInput, type RowInput, type SplitMark, type Subtask } from "../operators/index.ts";
 import { RowRate } from "./row-rate.ts";
 import type { PlannedSource } from "./runnable-plan.ts";
+import type { StepMarker } from "./step-marker.ts";
 
 interface OpenSplit {
   readonly input: RowInput;
@@ -30,6 +31,7 @@ export interface SourceFeedOptions {
   readonly fail: (error: unknown) => void;
   readonly nowMs: () => number;
   readonly budget?: WorkBudget | undefined;
+  readonly stepMarker?: StepMarker | undefined;
   /** The subtask that reads, if several read the source together. */
   readonly subtask?: Subtask | undefined;
   /** Returns the source's lag in records, or null if it is not known. */
@@ -166,7 +168,10 @@ export class SourceFeed implements SourceOutput {
       open.input.onIdle(false);
     }
     const rowsBefore = this.#rows;
-    this.#work(() => push(open.input));
+    const work = (): void => this.#work(() => push(open.input));
+    const { stepMarker } = this.#options;
+    if (stepMarker === undefined) work();
+    else stepMarker.run(this.#keyOf(split), this.positionOf(split) ?? -1, position, work);
     this.#rate.add(this.#rows - rowsBefore, open.lastRowsMs);
     this.#options.positions.set(this.#keyOf(split), this.#stops.get(split) ?? position);
     if (Number.isFinite(open.mark.time)) this.#options.positions.set(this.#markKeyOf(split), open.mark.time);

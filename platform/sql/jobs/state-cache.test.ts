@@ -192,9 +192,9 @@ test("no lookup is open during an eviction, although a mini-batch has held rows 
 });
 
 test.each([
-  ["large groups that have come back stay in memory", 20_000, false, 1],
+  ["large groups that have come back stay in memory", 50_000, false, 1],
   ["small groups that have come back are evicted again", 1000, false, 3],
-  ["with rocksdb, large groups are evicted again too", 20_000, true, 3],
+  ["with rocksdb, large groups are evicted again too", 50_000, true, 3],
 ])("%s", (_, length, evictsLargeGroups, evictionCount) => {
   const operator = new GroupAggregate({
     groupBy: [0, 1],

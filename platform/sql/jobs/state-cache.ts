@@ -106,7 +106,8 @@ export class StateCache {
   }
 
   #candidates(): Table[] {
-    return this.#cached.filter((table) => table.countInMemory > 0 && !this.#owners.get(table)!.backlog.isInMiddle);
+    const isFree = (table: Table): boolean => table.isNeverHeld || !this.#owners.get(table)!.backlog.isInMiddle;
+    return this.#cached.filter((table) => (table.countInMemory > 0 || table.heaps.bytes > 0) && isFree(table));
   }
 
   get #bytesMax(): number {

@@ -135,7 +135,7 @@ export class StateMemory implements HeapUser {
   }
 
   #advice(records: number): string {
-    // The rows of a pattern have no time to live, and are never on disk.
+    // The rows of a pattern have no time to live.
     if (this.#patterns.reduce((sum, { heldRowCount }) => sum + heldRowCount, 0) > records / 2)
       return "Most are rows that MATCH_RECOGNIZE holds. Let its matches end sooner with WITHIN, make sure that the watermark advances";
     const { isBatch, operators, scratch } = this.#options;
@@ -151,9 +151,8 @@ export class StateMemory implements HeapUser {
       sum(tables, ({ gauge }) => gauge.heapBytes) > this.#heapBytes / 2;
     if (areMost(this.cache.tables)) return shrink;
     if (!areMost(operators.flatMap(({ tables }) => tables.filter(({ isEvictable }) => isEvictable))))
-      return `Windows other than TUMBLE, OVER, joins by time and the values of one group must fit into memory. ${shrink}`;
-    if (scratch === undefined)
-      return "Only a job's first subtask can move them to disk. Set 'parallelism.default' = '1'";
+      return `The state of data streams, and lists of all values of a group, must fit into memory. ${shrink}`;
+    if (scratch === undefined) return "The job has no folder to which it could move them. Choose one with io.tmp.dirs";
     return `Rows need these large groups too often to read them from disk. Use more groups with fewer values each. ${shrink}`;
   }
 

@@ -54,6 +54,8 @@ export interface RunBeginning {
   /** The numbers under which the positions of the sources, and the states of the operators, are stored. */
   readonly sourceNumbers: readonly number[];
   readonly operatorNumbers: readonly number[];
+  /** The folder in which the subtasks make theirs for evicted records. Missing: all records stay in memory. */
+  readonly scratchDirectory?: string | undefined;
 }
 
 export interface BeginMessage extends RunBeginning {

@@ -14,6 +14,7 @@ import { type AwaitedSplit, SourceFeed } from "./source-feed.ts";
 import type { ScratchSpace } from "./state-cache.ts";
 import { type SharedHeap, threadHeap } from "./state-limit.ts";
 import { StateMemory } from "./state-memory.ts";
+import type { StepMarker } from "./step-marker.ts";
 import { TimeSlice } from "./time-slice.ts";
 import type { WaitingResults } from "./waiting-results.ts";
 
@@ -43,6 +44,7 @@ export interface SubtaskOptions extends SubtaskSettings {
   /** The share of the thread and the heap that the job's owner has. Default: no limit. */
   readonly budget?: WorkBudget | undefined;
   readonly owner?: string | null;
+  readonly stepMarker?: StepMarker | undefined;
   readonly openSource: (source: PlannedSource, host: ConnectorHost) => Source;
   readonly host: ConnectorHost;
   readonly clock: Clock;
@@ -125,6 +127,7 @@ export class SubtaskRun {
       plan,
       memory: this.memory,
       budget: options.budget,
+      stepMarker: options.stepMarker,
       clock: options.clock,
       signal: owner.signal,
       fail: (error) => owner.fail(error),
@@ -173,6 +176,7 @@ export class SubtaskRun {
         name: `${planned.table.path.join(".")}#${this.#owner.sourceNumber(place)}`,
         positions: this.#owner.positions,
         budget: this.#options.budget,
+        stepMarker: this.#options.stepMarker,
         ready: () => this.#options.budget?.ready() ?? this.#ready(),
         settled: () => this.#afterRows(),
         fail: (error) => this.#owner.fail(error),

@@ -1,12 +1,13 @@
 // Runs a subtask that is not the first one of its job, in a thread of its own. It has neither sinks nor a state store: its results, and what it has changed in
 // its state, go to the first subtask.
-import { type Clock, type Logger, type Random, type Timers, unlessAborted } from "@blumfeld/core/base";
+import { type Clock, type Disk, type Logger, type Random, type Timers, unlessAborted } from "@blumfeld/core/base";
 import type { Connectors } from "../connectors/index.ts";
 import { ClusterLogin } from "../connectors/kafka/cluster-login.ts";
-import { type DividedOperators, type ObjectForms, restoreShare, shareChangeBlocks } from "../operators/index.ts";
+import { type DividedOperators, type ObjectForms, shareChangeBlocks, shareRestoreSteps } from "../operators/index.ts";
 import { repeat } from "../repeat.ts";
 import { JobHost } from "./job-host.ts";
 import { dividedOperators, type RunnablePlan, type StatementPlan } from "./runnable-plan.ts";
+import { ScratchFolder, subtaskScratch } from "./scratch-folder.ts";
 import { figuresOf } from "./subtask-figures.ts";
 import {
   type BeginMessage,
@@ -30,6 +31,8 @@ export interface SubtaskThreadOptions {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
+  /** Missing: all records stay in memory. */
+  readonly disk?: Disk;
 }
 
 /** How often a subtask reports its figures. It also reports them at each checkpoint. */
@@ -73,9 +76,12 @@ class ThreadSubtask {
   #changes: Iterator<Uint8Array> = [].values();
   readonly #onNoticed = new Map<number, () => void>();
   #noticeCount = 0;
+  readonly #scratch: ScratchFolder | undefined;
+  /** The messages that have come while the state is restored. Null: it is restored. */
+  #early: (readonly [from: number, message: SubtaskMessage])[] | null = [];
 
-  constructor({ clock, forms, link, open, random, timers }: SubtaskThreadOptions, begin: BeginMessage) {
-    const { job, operatorNumbers, positions, saved, sourceNumbers, subtask } = begin;
+  constructor({ clock, disk, forms, link, open, random, timers }: SubtaskThreadOptions, begin: BeginMessage) {
+    const { job, operatorNumbers, positions, saved, scratchDirectory, sourceNumbers, subtask } = begin;
     this.#login = job.login && new ClusterLogin(job.login);
     const { connectors, plan: planned } = open(job.program, this.#login);
     this.#link = link;
@@ -97,9 +103,12 @@ class ThreadSubtask {
     const plan = planned.createJob(this.#host.ofSubtask(subtask, job, []));
     this.#plan = plan;
     this.#divided = dividedOperators(plan, forms);
+    if (disk !== undefined && scratchDirectory !== undefined)
+      this.#scratch = new ScratchFolder(subtaskScratch(disk, scratchDirectory, subtask.index), forms);
     this.#run = new SubtaskRun(
       {
         ...job,
+        scratch: this.#scratch,
         plan,
         clock,
         timers,
@@ -116,19 +125,33 @@ class ThreadSubtask {
       },
     );
     this.#run.memory.watch();
-    restoreShare(this.#divided, begin.share);
     this.#run.openSources(plan.divided!.sharedSources);
     const reports = repeat(timers, reportMs, () => this.#report());
     this.#abort.signal.addEventListener("abort", () => reports.cancel());
-    this.#run
-      .run((place) => saved.get(place)!)
-      .then(
-        () => link.send(0, { kind: "allIsRead" }),
-        (error: unknown) => this.#fail(error),
-      );
+    this.#restoreAndRead(begin.share, saved).then(
+      () => link.send(0, { kind: "allIsRead" }),
+      (error: unknown) => this.#fail(error),
+    );
+  }
+
+  async #restoreAndRead(share: BeginMessage["share"], saved: BeginMessage["saved"]): Promise<void> {
+    let reading: Promise<void>;
+    try {
+      await this.#run.restore(shareRestoreSteps(this.#divided, share));
+      reading = this.#run.run((place) => saved.get(place)!);
+    } catch (error) {
+      this.#fail(error);
+      throw error;
+    } finally {
+      const early = this.#early!;
+      this.#early = null;
+      for (const [from, message] of early) this.onMessage(from, message);
+    }
+    return reading;
   }
 
   onMessage(from: number, message: SubtaskMessage): void {
+    if (this.#early !== null) return void this.#early.push([from, message]);
     switch (message.kind) {
       case "rows":
       case "acknowledgement":
@@ -180,6 +203,7 @@ class ThreadSubtask {
         this.#abort.abort();
         await this.#run.close();
         this.#run.memory.release();
+        await this.#scratch?.remove();
         return null;
     }
   }

@@ -1,5 +1,6 @@
 export { type Accumulators, type AggregateCall, Aggregates, type Aggregation } from "./aggregates/aggregates.ts";
 export { GroupAggregate, type GroupAggregateOptions } from "./aggregates/group-aggregate.ts";
+export type { LargePart, LargeValues } from "./aggregates/large-part.ts";
 export { MiniBatchAggregate, type MiniBatchOptions } from "./aggregates/mini-batch-aggregate.ts";
 export * from "./base/assign-watermarks.ts";
 export { Backlogs } from "./base/backlog.ts";
@@ -33,7 +34,9 @@ export * from "./patterns/match.ts";
 export * from "./patterns/matched-rows.ts";
 export * from "./patterns/pattern.ts";
 export { type ProcessCall, type ProcessFunction, ProcessRows } from "./process/process-rows.ts";
+export * from "./ranks/batch-sort.ts";
 export * from "./ranks/deduplicate.ts";
+export * from "./ranks/limit.ts";
 export * from "./ranks/sort.ts";
 export * from "./ranks/top-n.ts";
 export * from "./ranks/window-rank.ts";
@@ -43,7 +46,6 @@ export * from "./sinks/final-rows.ts";
 export * from "./sinks/final-upserts.ts";
 export * from "./sinks/materialize.ts";
 export * from "./sinks/normalize.ts";
-export { ScratchStore } from "./state/evicted-records.ts";
 export {
   restoreStates,
   restoreSteps,
@@ -51,9 +53,10 @@ export {
   stateChangeBlocks,
   takeStateChanges,
 } from "./state/operator-states.ts";
+export { ScratchStore } from "./state/scratch-store.ts";
 export type { StateGauge } from "./state/state-gauge.ts";
 export * from "./state/state-table.ts";
-export { LazyList, type ObjectForms, plainOnly, readValue, writeValue } from "./state/value-codec.ts";
+export { Detached, LazyList, type ObjectForms, plainOnly, readValue, writeValue } from "./state/value-codec.ts";
 export * from "./windows/session-aggregate.ts";
 export * from "./windows/window-aggregate.ts";
 export * from "./windows/window-table.ts";

@@ -1,4 +1,5 @@
 // The program of a worker thread that runs a subtask of an SQL job.
+import { FileDisk } from "@blumfeld/host/disk";
 import { joinThreadGroup, systemClock, systemRandom, systemTimers } from "@blumfeld/host/process";
 import { Connectors } from "../connectors/connectors.ts";
 import { kafkaConnector } from "../connectors/kafka/kafka-connector.ts";
@@ -22,4 +23,5 @@ serveSubtask({
   clock: systemClock,
   timers: systemTimers,
   random: systemRandom,
+  disk: new FileDisk(),
 });

@@ -47,6 +47,7 @@ export interface Steps {
   retract: ((accumulator: Parts, args: Row) => void) | null;
   merge(accumulator: Parts, other: Parts): void;
   result(accumulator: Parts): Value;
+  readonly large?: AggregateFunction["large"];
 }
 
 /** Makes an aggregate function from steps that change the accumulator in place. */
@@ -72,5 +73,6 @@ export function inPlace(steps: Steps): AggregateFunction {
       return accumulator;
     },
     result: (accumulator) => steps.result(accumulator as Parts),
+    large: steps.large,
   };
 }

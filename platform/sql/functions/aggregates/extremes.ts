@@ -5,7 +5,9 @@ import type { AggregateFunction } from "../../expressions/typed.ts";
 import { isConstructed, multisetType, orNull, rowType, type SqlType } from "../../types/index.ts";
 import { comparerOf } from "../../values/compare.ts";
 import { CountedValues } from "../../values/counted-values.ts";
+import { keyOf } from "../../values/key.ts";
 import type { Value } from "../../values/value.ts";
+import { countedPart, countsOf, largePartOf } from "./counted-part.ts";
 import { type AggregateArguments, type AggregateDefinition, inPlace, type TypedAggregate } from "./definition.ts";
 
 type IsBetter = (value: Value, than: Value) => boolean;
@@ -27,20 +29,16 @@ function addedOnly(name: string, type: SqlType, isBetter: IsBetter): AggregateFu
 
 /** MIN or MAX for groups whose rows can be taken back: all values are kept with their counts, so that the next best one is known when the best is gone. */
 function withdrawable(name: string, type: SqlType, isBetter: IsBetter): AggregateFunction {
-  const valuesOf = (parts: Value[]): CountedValues => {
-    const values = CountedValues.of(type, parts[1]!);
-    parts[1] = values;
-    return values;
-  };
   const change = (parts: Value[], value: Value, by: number): void => {
     if (value === null) return;
-    const values = valuesOf(parts);
-    const count = values.change(value, by);
+    const large = largePartOf(parts);
+    const count = (large ?? countsOf(parts, type)).change(value, by);
     const best = parts[0]!;
     if (count > 0) {
-      if (count <= by) onAdded(values, value);
+      if (large === null && count <= by) onAdded(countsOf(parts, type), value);
       if (best === null || isBetter(value, best)) parts[0] = value;
-    } else if (best !== null && !isBetter(best, value)) parts[0] = bestOf(values, isBetter);
+    } else if (best !== null && !isBetter(best, value))
+      parts[0] = large === null ? bestOf(countsOf(parts, type), isBetter) : (large.first as Value);
   };
   return inPlace({
     name,
@@ -56,13 +54,14 @@ function withdrawable(name: string, type: SqlType, isBetter: IsBetter): Aggregat
       for (const [index, value] of keys.entries()) change(parts, value, values[index] as number);
     },
     result: ([best]) => best!,
+    large: countedPart({ type, toLarge: (value) => value, keyOf: keyOf(type), isBefore: isBetter, merge: change }),
   });
 }
 
 /** A group with fewer values is searched for its best one. */
 const queuedValuesMin = 64;
 
-/** The values of large groups, with the best one first. They may include values that have gone since. */
+/** The values of groups without a large part, as in a batch query's OVER, with the best one first. They may include values that have gone since. */
 const queues = new WeakMap<CountedValues, BinaryHeap<Value>>();
 
 function onAdded(values: CountedValues, value: Value): void {

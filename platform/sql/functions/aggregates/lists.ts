@@ -16,7 +16,14 @@ import {
 import { keyOf } from "../../values/key.ts";
 import type { Row, Value } from "../../values/value.ts";
 import { jsonConverter, jsonText, type ToJson } from "../json/values.ts";
-import { type AggregateArguments, type AggregateDefinition, inPlace, type TypedAggregate } from "./definition.ts";
+import { largePartOf } from "./counted-part.ts";
+import {
+  type AggregateArguments,
+  type AggregateDefinition,
+  inPlace,
+  type Parts,
+  type TypedAggregate,
+} from "./definition.ts";
 
 interface Listed {
   readonly name: string;
@@ -103,16 +110,39 @@ function growingText(between: string): AggregateFunction {
   };
 }
 
+/** The accumulator is the list of all values. For a large group, it is the result and the operator's list. */
+function withdrawableEdge(name: string, type: SqlType, isFirst: boolean): AggregateFunction {
+  const short = listed({ name, type, pick: known, result: (values) => values.at(isFirst ? 0 : -1) ?? null });
+  const change = (accumulator: Value, args: Row, by: number): Value => {
+    const parts = accumulator as Parts;
+    const list = largePartOf(parts);
+    if (list === null) return by > 0 ? short.add(parts, args) : short.retract!(parts, args);
+    if (args[0] !== null) list.change(args[0], by);
+    parts[0] = list.first as Value;
+    return parts;
+  };
+  function* onceEach(values: Parts): Iterable<readonly [Value, number]> {
+    for (const value of values) yield [value, 1];
+  }
+  return {
+    ...short,
+    add: (accumulator, args) => change(accumulator, args, 1),
+    retract: (accumulator, args) => change(accumulator, args, -1),
+    result: (parts) => (largePartOf(parts as Parts) === null ? short.result(parts) : (parts as Parts)[0]!),
+    large: {
+      kind: isFirst ? "list" : "reversedList",
+      keyOf: keyOf(type),
+      sizeOf: (values) => (values as Parts).length,
+      detach: (values, list) => [[short.result(values as Parts), list], onceEach(values as Parts)],
+    },
+  };
+}
+
 function edge(name: string, isFirst: boolean): (call: AggregateArguments) => TypedAggregate {
   const merge = (kept: Value, value: Value): Value => (value === null || (isFirst && kept !== null) ? kept : value);
   return (call) => {
     const { type } = onlyValue(call);
-    const kept = listed({
-      name,
-      type: notNull(type),
-      pick: known,
-      result: (values) => values.at(isFirst ? 0 : -1) ?? null,
-    });
+    const kept = withdrawableEdge(name, notNull(type), isFirst);
     const single: AggregateFunction = {
       name,
       accumulatorType: orNull(type),

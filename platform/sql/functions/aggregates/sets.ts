@@ -112,7 +112,9 @@ function partsOf(arg: TypedExpression): readonly number[] | null {
 /** APPROX_COUNT_DISTINCT. It counts exactly, like COUNT(DISTINCT value); Flink's answer is an estimate if there are many values. */
 function approximate({ args, at }: AggregateArguments): TypedAggregate {
   if (args.length !== 1) throw new SqlError("validate", "APPROX_COUNT_DISTINCT takes one value", at);
-  const fn = distinctOnly(countValues, [args[0]!.type]);
+  const distinct = distinctOnly(countValues, [args[0]!.type]);
+  // The accumulator may keep the list of arguments, which the next row uses again.
+  const fn: AggregateFunction = { ...distinct, add: (accumulator, [value]) => distinct.add(accumulator, [value!]) };
   return { args, type: notNull(bigintType), isForBatch: true, make: () => fn };
 }
 

@@ -1,5 +1,6 @@
 // The aggregate functions of one SELECT, such as COUNT and SUM, computed together for each group of rows.
 import type { Row, RowFunction } from "../base/row.ts";
+import type { LargeValues } from "./large-part.ts";
 
 /**
  * An aggregate function such as SUM. It collects a group's rows in an accumulator, which consists of values that a snapshot can store. `add`, `retract` and
@@ -12,6 +13,8 @@ export interface Aggregation {
   readonly retract: { of(accumulator: unknown, args: Row): unknown }["of"] | null;
   merge(accumulator: unknown, other: unknown): unknown;
   result(accumulator: unknown): unknown;
+  /** Missing: an accumulator is always stored whole. */
+  readonly large?: LargeValues | undefined;
 }
 
 export interface AggregateCall {

@@ -1,10 +1,12 @@
 // GROUP BY: keeps the accumulators of each group, and sends the group's result row whenever it has changed.
+import { finish } from "../base/backlog.ts";
 import { areEqual, keyOfColumns, type RowKey } from "../base/keys.ts";
 import { isRemoval, type Row, type RowKind, rowKinds } from "../base/row.ts";
 import { endOfInput, SingleInput } from "../base/row-operator.ts";
 import { onePerKey } from "../state/record-groups.ts";
 import { StateRecord, StateTable } from "../state/state-table.ts";
 import type { Accumulators, Aggregates } from "./aggregates.ts";
+import { LargeParts } from "./large-parts.ts";
 
 export interface GroupAggregateOptions {
   /** The columns of GROUP BY. A result row begins with their values. The results of the aggregate functions follow. */
@@ -42,15 +44,17 @@ export class Group extends StateRecord {
   }
 }
 
-const groupOf = ([accumulators, row, count]: readonly unknown[]): Group =>
-  new Group(accumulators as Accumulators, row as Row, count as number);
-
 export class GroupAggregate extends SingleInput {
   protected readonly options: GroupAggregateOptions;
   protected readonly groups = new Map<RowKey, Group>();
   protected readonly state: StateTable<Group>;
   protected readonly keyOf: (row: Row) => RowKey;
   readonly #keyOfResult: (row: Row) => RowKey;
+  readonly #large: LargeParts;
+  readonly #groupOf = ([accumulators, row, count]: readonly unknown[]): Group => {
+    this.#large.attach(accumulators as Accumulators, () => this.#keyOfResult(row as Row));
+    return new Group(accumulators as Accumulators, row as Row, count as number);
+  };
 
   constructor(options: GroupAggregateOptions) {
     super();
@@ -63,20 +67,30 @@ export class GroupAggregate extends SingleInput {
       all: () => this.groups.values(),
       save: ({ accumulators, count, row }) => [accumulators, row, count],
       load: (values) => {
-        const group = groupOf(values);
+        const group = this.#groupOf(values);
         this.groups.set(this.#keyOfResult(group.row), group);
         return group;
       },
-      forget: (group) => this.groups.delete(this.#keyOfResult(group.row)),
+      make: this.#groupOf,
+      forget: (group) => this.#forget(this.#keyOfResult(group.row), group),
       keyOf,
       // Each row would load the only group again.
       groups: options.groupBy.length === 0 ? undefined : { ...onePerKey(this.groups, keyOf), mayBeLarge: true },
     });
+    this.#large = new LargeParts(this, options.aggregates, { merges: false });
   }
 
   override onRow(kind: RowKind, row: Row): void {
+    if (this.backlog.isPaused) return this.holdRow(kind, row);
     const key = this.keyOf(row);
     const group = this.find(key);
+    this.apply(key, group, kind, row);
+    const work = group === undefined || group.id < 0 ? null : this.#large.adjust(group.accumulators, key);
+    if (work !== null) this.backlog.run(work);
+  }
+
+  /** `group`: that of the row, if it has one already. */
+  protected apply(key: RowKey, group: Group | undefined, kind: RowKind, row: Row): void {
     if (group === undefined) {
       // The group is new. Or, if the row is a deleted one, the group's state has expired, and there is nothing to subtract the row from.
       if (!isRemoval(kind)) this.begin(key, row, this.options.keptUpdates === undefined ? rowKinds.insert : kind);
@@ -98,9 +112,18 @@ export class GroupAggregate extends SingleInput {
     this.state.use(key);
     const group = this.groups.get(key);
     if (group === undefined || !this.state.hasExpired(group)) return group;
-    this.groups.delete(key);
-    this.state.remove(group);
+    this.remove(key, group);
     return undefined;
+  }
+
+  protected remove(key: RowKey, group: Group): void {
+    this.#forget(key, group);
+    this.state.remove(group);
+  }
+
+  #forget(key: RowKey, { accumulators }: Group): void {
+    this.groups.delete(key);
+    finish(this.#large.release(accumulators));
   }
 
   protected begin(key: RowKey, row: Row, kind: RowKind = rowKinds.insert): Group {
@@ -135,8 +158,7 @@ export class GroupAggregate extends SingleInput {
 
   /** Deletes a group after its last row was deleted. */
   protected end(key: RowKey, group: Group, kind: RowKind = rowKinds.delete): void {
-    this.groups.delete(key);
-    this.state.remove(group);
+    this.remove(key, group);
     if (kind === rowKinds.delete || this.options.keptUpdates === "all") this.output.onRow(kind, group.row);
   }
 
@@ -172,7 +194,7 @@ export class GroupAggregate extends SingleInput {
       this.groups.set(this.#keyOfResult(empty.row), empty);
       this.state.add(empty);
     }
-    for (const { accumulators, count, row } of this.state.everywhere(groupOf)) {
+    for (const { accumulators, count, row } of this.state.everywhere(this.#groupOf)) {
       if (count === sentCount) continue;
       const results = aggregates.calls.map((_, call) => aggregates.result(accumulators, call));
       this.output.onRow(rowKinds.insert, [...row, ...results]);
@@ -182,5 +204,6 @@ export class GroupAggregate extends SingleInput {
     // a result for an empty input. So the group stays in the state, and says that its result was sent.
     if (isWhole) for (const group of this.groups.values()) group.count = sentCount;
     else this.state.clear();
+    this.#large.clear();
   }
 }

@@ -37,9 +37,7 @@ export class MiniBatchAggregate extends GroupAggregate {
     this.#options = options;
   }
 
-  override onRow(kind: RowKind, row: Row): void {
-    const key = this.keyOf(row);
-    const group = this.find(key);
+  protected override apply(key: RowKey, group: Group | undefined, kind: RowKind, row: Row): void {
     this.#key = key;
     if (this.#changed.size === 0) this.#startedAt = this.host.now();
     if (group === undefined) {
@@ -76,8 +74,7 @@ export class MiniBatchAggregate extends GroupAggregate {
     this.#keysOfPhase.clear();
     for (const [key, { before, group }] of changed) {
       if (this.options.retracts && group.count === 0) {
-        this.groups.delete(key);
-        this.state.remove(group);
+        this.remove(key, group);
         if (before !== null) this.output.onRow(rowKinds.delete, before);
       } else if (before === null) {
         group.row = this.resultOf(group, group.row);

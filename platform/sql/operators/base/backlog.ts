@@ -10,6 +10,17 @@ const stepsMaxDefault = 4096;
  */
 const heldMax = 50_000;
 
+/** Work that yields after each row, so that its operator can pause. */
+export type Work = Generator<unknown, void>;
+
+/** Work yields this at a point at which it refers to no record. If it pauses there, the operator's tables can be evicted. */
+export const holdsNoRecord = Symbol("holdsNoRecord");
+
+/** Does work without a pause. */
+export function finish(work: Iterable<unknown> | null): void {
+  if (work !== null) for (const _step of work);
+}
+
 /** The backlogs of a job's operators. It counts rows and not time, so the pauses are the same on each machine. */
 export class Backlogs {
   readonly #stepsMax: number;
@@ -59,10 +70,11 @@ export class Backlog {
   #rest: (() => void) | null = null;
   #held: (() => void)[] = [];
   #heldAt = 0;
+  #heldRecordsInLastPause = false;
 
-  /** Whether the operator has paused within a row or watermark. It may then hold any of its records. */
+  /** Whether the operator has paused within a row or watermark, and may hold any of its records. */
   get isInMiddle(): boolean {
-    return this.#rest !== null;
+    return this.#rest !== null && this.#heldRecordsInLastPause;
   }
 
   /** Keeps the call that repeats an input until the operator has done all that came before. */
@@ -78,10 +90,13 @@ export class Backlog {
   }
 
   /** Does work that yields after each row. It must be the last thing that the operator does for its present input. */
-  run(work: Iterator<void>): void {
-    while (work.next().done !== true) {
-      this.spend(1);
+  run(work: Iterator<unknown>): void {
+    for (let step = work.next(); step.done !== true; step = work.next()) {
+      const holdsRecords = step.value !== holdsNoRecord;
+      // The last pause allowed no eviction, so the first one that does is taken.
+      this.spend(this.#heldRecordsInLastPause && !holdsRecords ? Number.POSITIVE_INFINITY : 1);
       if (!this.isPaused) continue;
+      this.#heldRecordsInLastPause = holdsRecords;
       const later = fromPresentOrigin();
       this.#rest = () => later(() => this.run(work));
       return;

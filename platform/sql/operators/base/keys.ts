@@ -70,6 +70,16 @@ export function keyOfColumns(columns: readonly number[]): RowFunction<RowKey> {
   };
 }
 
+/** Whether a Map takes two keys for the same one. */
+export const areKeysEqual = (one: unknown, other: unknown): boolean => one === other || Object.is(one, other);
+
+/** Some order in which the same keys follow each other. */
+export function compareKeys(one: RowKey, other: RowKey): number {
+  if (areKeysEqual(one, other)) return 0;
+  if (typeof one !== typeof other) return typeof one < typeof other ? -1 : 1;
+  return one! < other! || Number.isNaN(other) ? -1 : 1;
+}
+
 /** Whether two values of one type are equal. */
 export function areEqual(one: unknown, other: unknown): boolean {
   if (one === other) return true;

@@ -1,5 +1,6 @@
 // Operators that make several rows of one.
 
+import type { Work } from "./backlog.ts";
 import type { Row, RowFunction, RowKind } from "./row.ts";
 import { SingleInput } from "./row-operator.ts";
 import { spendSteps } from "./work-meter.ts";
@@ -43,10 +44,15 @@ export class Correlate extends SingleInput {
   }
 
   override onRow(kind: RowKind, row: Row): void {
+    if (this.backlog.isPaused) this.holdRow(kind, row);
+    else this.backlog.run(this.#join(kind, row));
+  }
+
+  *#join(kind: RowKind, row: Row): Work {
     let isAlone = true;
     let madeCount = 0;
     for (const made of this.#rowsOf(row)) {
-      if (++madeCount > 1) spendSteps();
+      if (++madeCount > 1) yield spendSteps();
       const joined = [...row, ...made];
       if (this.#condition !== null && this.#condition(joined) !== true) continue;
       isAlone = false;

@@ -1,8 +1,8 @@
 // The base classes of SQL's operators. An operator gets rows, each with the kind of its change, and watermarks. It passes its results on to the next operator.
 // It is synchronous and never reads a clock itself.
-import { StateGauge } from "../state/state-gauge.ts";
+import type { StateGauge } from "../state/state-gauge.ts";
 import { type StateOwner, StateRecord, StateTable } from "../state/state-table.ts";
-import { Backlog } from "./backlog.ts";
+import { Backlog, type Work } from "./backlog.ts";
 import type { Row, RowKind } from "./row.ts";
 
 /** Why an operator left a row out instead of processing it. */
@@ -79,6 +79,8 @@ export abstract class RowOperator implements StateOwner {
   /** The tables with the operator's state, which must not be lost in a restart. */
   readonly tables: StateTable<StateRecord>[] = [];
   readonly backlog = new Backlog();
+  /** A record has at most this many values or rows of one group. Further ones become records of their own. */
+  inlineCountMax = 256;
   /** The last watermark. After a restart it is the saved one, so that the same rows are late as before. */
   watermark = Number.NEGATIVE_INFINITY;
   readonly #saved = new SavedWatermark();
@@ -94,30 +96,20 @@ export abstract class RowOperator implements StateOwner {
     },
   });
 
-  /** The rows that the operator holds outside of its tables. Null: it has none. */
-  #held: { readonly gauge: StateGauge; readonly count: () => number } | null = null;
   #lateInRow = 0;
 
   constructor() {
     this.#savedState.add(this.#saved);
   }
 
-  /** The gauges of everything that the operator keeps in memory. */
   get gauges(): readonly StateGauge[] {
-    const ofTables = this.tables.map(({ gauge }) => gauge as StateGauge);
-    return this.#held === null ? ofTables : [...ofTables, this.#held.gauge];
+    return this.tables.map(({ gauge }) => gauge as StateGauge);
   }
 
   get recordsInMemory(): number {
-    let count = this.#held?.count() ?? 0;
+    let count = 0;
     for (const table of this.tables) count += table.countInMemory;
     return count;
-  }
-
-  /** Makes the gauge for rows that wait for the end of the input in batch mode, and are in no table. */
-  protected gaugeOfRows(count: () => number): StateGauge {
-    this.#held = { gauge: new StateGauge({ count, weigh: (row, scale) => scale.weigh(row) }), count };
-    return this.#held.gauge;
   }
 
   /** Called now and then with the wall clock's time, so that the operator can do the work that is due at that time. */
@@ -153,11 +145,11 @@ export abstract class RowOperator implements StateOwner {
   }
 
   /** Sends the rows that a watermark has released, and then the watermark. `rows` yields after each, so that the operator can pause. */
-  protected release(rows: Iterable<void>, time: number): void {
+  protected release(rows: Iterable<unknown>, time: number): void {
     this.backlog.run(this.#releasing(rows, time));
   }
 
-  *#releasing(rows: Iterable<void>, time: number): Generator<void, void> {
+  *#releasing(rows: Iterable<unknown>, time: number): Work {
     yield* rows;
     this.output.onWatermark(time);
   }

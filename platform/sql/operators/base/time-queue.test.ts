@@ -3,7 +3,7 @@ import { TimeQueue } from "./time-queue.ts";
 
 test("things that do not wait any more leave the queue long before their time", () => {
   const last = new Map<string, number>();
-  const queue = new TimeQueue<string>((name, time) => last.get(name) === time);
+  const queue = new TimeQueue<string>({ isWaiting: (name, time) => last.get(name) === time });
   // Each element replaces the timer of its key by a later one. Programs do this to notice when a key gets no more elements.
   for (let time = 0; time < 50_000; time++) {
     const name = `key ${time % 10}`;

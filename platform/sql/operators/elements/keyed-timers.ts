@@ -31,7 +31,7 @@ export class KeyedTimer extends StateRecord {
  */
 const depthMax = 86_400;
 
-const queue = (): TimeQueue<KeyedTimer> => new TimeQueue(({ isDeleted }) => !isDeleted);
+const queue = (): TimeQueue<KeyedTimer> => new TimeQueue({ isWaiting: ({ isDeleted }) => !isDeleted });
 
 export class KeyedTimers {
   /**

@@ -1,8 +1,9 @@
 // Divides the stored state of a query among its subtasks, and collects their changes again. The state is stored alike for each parallelism: all subtasks write
 // into the same tables, with different ids. So a job can be restored with any number of subtasks: each record goes to the one that gets the rows of its key.
 import { asBuffer, ByteReader } from "@blumfeld/core/base";
-import { ChangeList, MemoryStore, type StateReader } from "@blumfeld/state";
-import { restoreStates, restoreSteps, stateChangeBlocks } from "../state/operator-states.ts";
+import { ChangeList, type StateReader } from "@blumfeld/state";
+import { finish } from "../base/backlog.ts";
+import { restoreSteps, stateChangeBlocks } from "../state/operator-states.ts";
 import { idOf, recordKey } from "../state/record-keys.ts";
 import type { StateOwner } from "../state/state-table.ts";
 import { type ObjectForms, readValue } from "../state/value-codec.ts";
@@ -71,13 +72,26 @@ export function* divideState(
   return lists.map((list) => ({ blocks: list.blocks(), freeId }));
 }
 
-/** Restores the operators of a subtask that is not the first one. */
-export function restoreShare(divided: DividedOperators, { blocks, freeId }: StateShare): void {
-  const store = new MemoryStore();
-  store.write(joinedChanges(blocks));
-  restoreStates(divided.operators, store, divided.forms);
+/** Restores the operators of a subtask that is not the first one. Yields as `restoreSteps` does. */
+export function* shareRestoreSteps(divided: DividedOperators, { blocks, freeId }: StateShare): Generator<void, void> {
+  // The entries are in the order in which the tables ask for them.
+  const entries = joinedChanges(blocks)[Symbol.iterator]();
+  let next = entries.next();
+  function* prefix(bytes: Uint8Array): ReturnType<StoredState["prefix"]> {
+    for (
+      ;
+      next.done !== true && asBuffer(bytes).equals(next.value.key.subarray(0, bytes.length));
+      next = entries.next()
+    )
+      yield { key: asBuffer(next.value.key), value: asBuffer(next.value.value!) };
+  }
+  yield* restoreSteps(divided.operators, { prefix }, divided.forms);
   useOwnIds(divided, freeId);
 }
+
+/** Like `shareRestoreSteps`, without pauses. */
+export const restoreShare = (divided: DividedOperators, share: StateShare): void =>
+  finish(shareRestoreSteps(divided, share));
 
 /** Like `stateChangeBlocks`, for what one subtask has to store. */
 export function shareChangeBlocks(

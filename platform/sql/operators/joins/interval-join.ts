@@ -1,14 +1,15 @@
 // Interval join: joins rows whose event times are close to each other. A row is kept only until the watermark says that no match for it can come any more.
 
+import { holdsNoRecord, type Work } from "../base/backlog.ts";
 import type { RowKey } from "../base/keys.ts";
 import type { Row, RowFunction, RowKind } from "../base/row.ts";
 import { rowKinds } from "../base/row.ts";
 import { endOfInput, SeveralInputs } from "../base/row-operator.ts";
-import { TimeQueue } from "../base/time-queue.ts";
 import { spendSteps } from "../base/work-meter.ts";
-import { StateRecord, StateTable } from "../state/state-table.ts";
+import { KeyTimers } from "../state/key-timers.ts";
+import { byArrival, RowsByTime, type RowsByTimeOptions } from "../state/rows-by-time.ts";
+import { StateRecord } from "../state/state-table.ts";
 import { concatenate } from "./join.ts";
-import { TimedRows } from "./timed-rows.ts";
 
 export interface IntervalSide {
   /** Returns the row's join key. Undefined: the row cannot match any other, because a column of its key is null. */
@@ -46,13 +47,6 @@ class WaitingRow extends StateRecord {
   }
 }
 
-/** The rows of both sides that have the same join key, or those whose key is null. */
-interface Bucket {
-  readonly rows: readonly [TimedRows<WaitingRow>, TimedRows<WaitingRow>];
-  /** For each side, the watermark at which its expired rows are removed. Null: the side has no rows. */
-  readonly cleanupAt: [number | null, number | null];
-}
-
 interface Side extends IntervalSide {
   /** A row of the other side matches if it is at most `beforeMs` older and at most `afterMs` younger than the row of this side. */
   readonly beforeMs: number;
@@ -62,11 +56,12 @@ interface Side extends IntervalSide {
 export class IntervalJoin extends SeveralInputs {
   readonly #options: IntervalJoinOptions;
   readonly #sides: readonly [Side, Side];
-  readonly #buckets = new Map<RowKey | undefined, Bucket>();
-  readonly #cleanups = new TimeQueue<{ readonly key: RowKey | undefined; readonly side: 0 | 1 }>();
+  /** The rows of each side by their join keys. Those that cannot match have the key null. */
+  readonly #rows: readonly RowsByTime<WaitingRow>[];
+  /** For each side and key, the watermark at which its expired rows are removed. */
+  readonly #cleanups: KeyTimers;
   /** For each side, the time up to which its rows have expired. */
   readonly #expiredUntil: [number, number] = [0, 0];
-  readonly #state: StateTable<WaitingRow>;
 
   constructor(options: IntervalJoinOptions) {
     super(2);
@@ -76,45 +71,35 @@ export class IntervalJoin extends SeveralInputs {
       { ...left, beforeMs: upperMs, afterMs: -lowerMs },
       { ...right, beforeMs: -lowerMs, afterMs: upperMs },
     ];
-    this.#state = new StateTable<WaitingRow>(this, {
-      ttlMs: 0,
-      all: () => this.#all(),
+    const joinKeyOf = ({ row, side }: WaitingRow): RowKey | undefined => this.#sides[side].keyOf(row);
+    const stored: RowsByTimeOptions<WaitingRow> = {
       save: ({ isMatched, row, side, time }) => [side, row, time, isMatched],
-      keyOf: ([side, row]) => this.#sides[side as 0 | 1].keyOf(row as Row),
-      load: ([side, row, time, isMatched]) => {
-        const waiting = new WaitingRow(side as 0 | 1, row as Row, time as number, isMatched as boolean);
-        this.#keep(this.#sides[waiting.side].keyOf(waiting.row), waiting);
-        return waiting;
-      },
-    });
+      make: (values) => new WaitingRow(...(values as ConstructorParameters<typeof WaitingRow>)),
+      keyOf: (waiting) => joinKeyOf(waiting) ?? null,
+      subtaskKeyOf: joinKeyOf,
+      laneOf: ({ side }) => side,
+      onRestored: (waiting) => this.#watch(joinKeyOf(waiting) ?? null, waiting),
+    };
+    this.#rows = RowsByTime.openLanes(this, stored, 2);
+    this.#cleanups = new KeyTimers(this.#rows[0]!.table.heaps, 2);
   }
 
   override onRow(input: number, _kind: RowKind, row: Row): void {
     const side = input as 0 | 1;
     const own = this.#sides[side];
     const key = own.keyOf(row);
-    const time = own.timeOf(row);
-    const latestMatch = time + own.afterMs;
-    let isMatched = false;
-    if (key !== undefined && this.#expiredUntil[1 - side]! < latestMatch)
-      isMatched = this.#sendMatches(side, key, row, time);
-    this.noteLate(!isMatched && Math.max(time, latestMatch) < this.watermark);
-    // A row whose key is null never finds a match, but in an outer join it waits like all others until it is sent without one.
-    if ((key !== undefined || own.keepsAll) && this.#time < latestMatch) {
-      const waiting = new WaitingRow(side, row, time, isMatched);
-      this.#keep(key, waiting);
-      this.#state.add(waiting);
-    } else if (!isMatched && own.keepsAll) this.#sendAlone(side, row);
+    const added = new WaitingRow(side, row, own.timeOf(row), false);
+    const otherSide = side === 0 ? 1 : 0;
+    if (key === undefined || this.#expiredUntil[otherSide] >= added.time + own.afterMs) return this.#keep(key, added);
+    this.#expiredUntil[otherSide] = this.#expiryOf(otherSide);
+    const oldest = this.#rows[otherSide]!.first(key);
+    if (oldest === undefined) this.#keep(key, added);
+    else this.backlog.run(this.#join(key, added, oldest.time));
   }
 
   protected override advance(time: number): void {
-    for (const { time: dueAt, what } of this.#cleanups.takeUntil(time)) {
-      const bucket = this.#buckets.get(what.key);
-      if (bucket?.cleanupAt[what.side] !== dueAt) continue;
-      this.#expiredUntil[what.side] = this.#expiryOf(what.side);
-      this.#removeExpired(what.key, bucket, what.side);
-    }
-    super.advance(time);
+    if (this.#cleanups.isDue(time)) this.release(this.#cleanUp(time), time);
+    else super.advance(time);
   }
 
   get #time(): number {
@@ -126,63 +111,69 @@ export class IntervalJoin extends SeveralInputs {
     return this.#time === endOfInput ? endOfInput : this.#time - this.#sides[side].afterMs - 1;
   }
 
-  #sendMatches(side: 0 | 1, key: RowKey, row: Row, time: number): boolean {
-    const own = this.#sides[side];
+  /** `oldestTime`: that of the first row with this key on the other side. */
+  *#join(key: RowKey, added: WaitingRow, oldestTime: number): Work {
+    const { row, side, time } = added;
+    const { afterMs, beforeMs } = this.#sides[side];
     const otherSide = side === 0 ? 1 : 0;
-    const expiry = this.#expiryOf(otherSide);
-    this.#expiredUntil[otherSide] = expiry;
-    const bucket = this.#buckets.get(key);
-    if (bucket === undefined) return false;
-    let isMatched = false;
+    const others = this.#rows[otherSide]!;
     let pairs = 0;
-    for (const other of bucket.rows[otherSide].between(time - own.beforeMs, time + own.afterMs)) {
-      if (++pairs > 1) spendSteps();
+    for (const other of byArrival(others.between(key, time - beforeMs, time + afterMs))) {
+      if (++pairs > 1) yield spendSteps();
       const joined = side === 0 ? concatenate(row, other.row) : concatenate(other.row, row);
       if (this.#options.condition !== null && this.#options.condition(joined) !== true) continue;
-      isMatched = true;
+      added.isMatched = true;
       this.output.onRow(rowKinds.insert, joined);
       if (other.isMatched) continue;
       other.isMatched = true;
-      if (this.#sides[otherSide].keepsAll) this.#state.change(other);
+      if (this.#sides[otherSide].keepsAll) others.table.change(other);
     }
-    if (bucket.rows[otherSide].firstTime <= expiry) this.#takeExpired(bucket, otherSide, expiry);
-    return isMatched;
+    if (oldestTime <= this.#expiredUntil[otherSide]) yield* this.#removeExpired(key, otherSide);
+    this.#keep(key, added);
   }
 
-  #keep(key: RowKey | undefined, waiting: WaitingRow): void {
-    let bucket = this.#buckets.get(key);
-    if (bucket === undefined) {
-      bucket = { rows: [new TimedRows(), new TimedRows()], cleanupAt: [null, null] };
-      this.#buckets.set(key, bucket);
+  /** Stores a new row if later ones can still match it. */
+  #keep(key: RowKey | undefined, added: WaitingRow): void {
+    const { isMatched, row, side, time } = added;
+    const { afterMs, keepsAll } = this.#sides[side];
+    const latestMatch = time + afterMs;
+    this.noteLate(!isMatched && Math.max(time, latestMatch) < this.watermark);
+    // A row whose key is null never finds a match, but in an outer join it waits like all others until it is sent without one.
+    if ((key !== undefined || keepsAll) && this.#time < latestMatch) {
+      this.#watch(key ?? null, added);
+      this.#rows[side]!.add(key ?? null, added);
+    } else if (!isMatched && keepsAll) this.#sendAlone(side, row);
+  }
+
+  #watch(key: RowKey, waiting: WaitingRow): void {
+    if (this.#cleanups.has(key, waiting.side)) return;
+    // Rows on disk have a timer there.
+    if (this.#rows[waiting.side]!.first(key) === undefined) this.#cleanUpAfter(key, waiting);
+  }
+
+  /** Plans the next removal of expired rows. It happens when this row has expired. */
+  #cleanUpAfter(key: RowKey, { side, time }: WaitingRow): void {
+    this.#cleanups.set(key, time + this.#sides[side].afterMs + this.#options.cleanupIntervalMs + 1, side);
+  }
+
+  *#cleanUp(time: number): Work {
+    for (const [key, lane] of this.#cleanups.takeUntil(time)) {
+      const side = lane as 0 | 1;
+      this.#expiredUntil[side] = this.#expiryOf(side);
+      yield* this.#removeExpired(key, side);
+      const oldest = this.#rows[side]!.first(key);
+      if (oldest !== undefined) this.#cleanUpAfter(key, oldest);
+      yield holdsNoRecord;
     }
-    bucket.rows[waiting.side].add(waiting);
-    if (bucket.cleanupAt[waiting.side] === null) this.#cleanUpLater(key, bucket, waiting.side, waiting.time);
   }
 
-  /** Plans the next removal of expired rows. It happens when the oldest row, whose time is `time`, has expired. */
-  #cleanUpLater(key: RowKey | undefined, bucket: Bucket, side: 0 | 1, time: number): void {
-    const dueAt = time + this.#sides[side].afterMs + this.#options.cleanupIntervalMs + 1;
-    bucket.cleanupAt[side] = dueAt;
-    this.#cleanups.add(dueAt, { key, side });
-  }
-
-  #removeExpired(key: RowKey | undefined, bucket: Bucket, side: 0 | 1): void {
-    this.#takeExpired(bucket, side, this.#expiredUntil[side]);
-    const rows = bucket.rows[side];
-    bucket.cleanupAt[side] = null;
-    if (rows.size > 0) this.#cleanUpLater(key, bucket, side, rows.firstTime);
-    else if (bucket.rows[1 - side]!.size === 0) this.#buckets.delete(key);
-  }
-
-  #takeExpired(bucket: Bucket, side: 0 | 1, expiry: number): void {
-    for (const waiting of bucket.rows[side].takeUntil(expiry)) {
-      this.#state.remove(waiting);
+  *#removeExpired(key: RowKey, side: 0 | 1): Work {
+    const rows = this.#rows[side]!;
+    for (const waiting of byArrival(rows.until(key, this.#expiredUntil[side]))) {
+      rows.remove(key, waiting);
       if (this.#sides[side].keepsAll && !waiting.isMatched) this.#sendAlone(side, waiting.row);
+      yield;
     }
-  }
-
-  *#all(): Iterable<WaitingRow> {
-    for (const { rows } of this.#buckets.values()) for (const side of rows) yield* side;
   }
 
   #sendAlone(side: 0 | 1, row: Row): void {

@@ -1,12 +1,14 @@
 // FOR SYSTEM_TIME AS OF an event time: joins each left row with the version of the right row that was valid at the left row's time. A left row waits until the
 // watermark of both sides has passed its time.
+
+import { holdsNoRecord, type Work } from "../base/backlog.ts";
 import type { RowKey } from "../base/keys.ts";
 import { isRemoval, type Row, type RowFunction, type RowKind, rowKinds } from "../base/row.ts";
-import { SeveralInputs } from "../base/row-operator.ts";
-import { TimeQueue } from "../base/time-queue.ts";
-import { StateRecord, StateTable } from "../state/state-table.ts";
+import { endOfInput, SeveralInputs } from "../base/row-operator.ts";
+import { KeyTimers } from "../state/key-timers.ts";
+import { byArrival, RowsByTime } from "../state/rows-by-time.ts";
+import { StateRecord } from "../state/state-table.ts";
 import { concatenate } from "./join.ts";
-import { TimedRows } from "./timed-rows.ts";
 
 export interface TemporalSide {
   /** Returns the row's join key. Undefined: the row cannot match any other, because a column of its key is null. */
@@ -60,55 +62,34 @@ class Version extends StateRecord {
   }
 }
 
-interface Bucket {
-  readonly waiting: TimedRows<LeftRow>;
-  /** The versions of the right row, in the order of their times. */
-  versions: Version[];
-  /** When the watermark reaches this time, the next left row that waits is joined. Null: no left row waits. */
-  dueAt: number | null;
-}
-
 export class TemporalJoin extends SeveralInputs {
   readonly #options: TemporalJoinOptions;
-  readonly #buckets = new Map<RowKey | undefined, Bucket>();
-  readonly #due = new TimeQueue<RowKey | undefined>();
   readonly #nulls: Row;
-  readonly #waiting: StateTable<LeftRow>;
-  readonly #versions: StateTable<Version>;
+  /** By their join keys. Those that cannot match have the key null. */
+  readonly #waiting: RowsByTime<LeftRow>;
+  readonly #versions: RowsByTime<Version>;
+  /** For each key, the time of its first left row that waits. */
+  readonly #due: KeyTimers;
 
   constructor(options: TemporalJoinOptions) {
     super(2);
     this.#options = options;
     this.#nulls = new Array(options.rightColumnCount).fill(null);
-    const { left, right } = options;
-    this.#waiting = new StateTable<LeftRow>(this, {
-      ttlMs: 0,
-      all: () => [...this.#buckets.values()].flatMap(({ waiting }) => [...waiting]),
+    const { left, right, ttlMs } = options;
+    this.#waiting = RowsByTime.open<LeftRow>(this, {
       save: ({ kind, row, time }) => [kind, row, time],
-      keyOf: ([, row]) => left.keyOf(row as Row),
-      load: ([kind, row, time]) => {
-        const waiting = new LeftRow(kind as RowKind, row as Row, time as number);
-        this.#wait(left.keyOf(waiting.row), waiting);
-        return waiting;
-      },
+      make: ([kind, row, time]) => new LeftRow(kind as RowKind, row as Row, time as number),
+      keyOf: ({ row }) => left.keyOf(row) ?? null,
+      subtaskKeyOf: ({ row }) => left.keyOf(row),
+      onRestored: ({ row, time }) => this.#due.set(left.keyOf(row) ?? null, time),
     });
-    this.#versions = new StateTable<Version>(this, {
-      ttlMs: options.ttlMs,
-      all: () => [...this.#buckets.values()].flatMap(({ versions }) => versions),
+    this.#versions = RowsByTime.open<Version>(this, {
+      ttlMs,
       save: ({ isDeleted, row, time }) => [isDeleted, row, time],
-      keyOf: ([, row]) => right.keyOf(row as Row),
-      load: ([isDeleted, row, time]) => {
-        const version = new Version(isDeleted as boolean, row as Row, time as number);
-        this.#insert(this.#bucket(right.keyOf(version.row)!).versions, version);
-        return version;
-      },
-      forget: (version) => {
-        const key = right.keyOf(version.row)!;
-        const bucket = this.#bucket(key);
-        bucket.versions = bucket.versions.filter((each) => each !== version);
-        if (bucket.versions.length === 0 && bucket.waiting.size === 0) this.#buckets.delete(key);
-      },
+      make: ([isDeleted, row, time]) => new Version(isDeleted as boolean, row as Row, time as number),
+      keyOf: ({ row }) => right.keyOf(row) ?? null,
     });
+    this.#due = new KeyTimers(this.#waiting.table.heaps);
   }
 
   override onRow(input: number, kind: RowKind, row: Row): void {
@@ -117,11 +98,8 @@ export class TemporalJoin extends SeveralInputs {
   }
 
   protected override advance(time: number): void {
-    for (const { time: dueAt, what: key } of this.#due.takeUntil(time)) {
-      const bucket = this.#buckets.get(key);
-      if (bucket !== undefined && bucket.dueAt === dueAt) this.#answer(key, bucket, time);
-    }
-    super.advance(time);
+    if (this.#due.isDue(time)) this.release(this.#answer(time), time);
+    else super.advance(time);
   }
 
   #onLeft(kind: RowKind, row: Row): void {
@@ -130,8 +108,8 @@ export class TemporalJoin extends SeveralInputs {
     // A row whose key is null never finds a match, but with LEFT JOIN it waits like all others until it is sent without one.
     if (key === undefined && !keepsLeft) return;
     const waiting = new LeftRow(kind, row, left.timeOf(row));
-    this.#wait(key, waiting);
-    this.#waiting.add(waiting);
+    this.#due.set(key ?? null, waiting.time);
+    this.#waiting.add(key ?? null, waiting);
   }
 
   #onRight(kind: RowKind, row: Row): void {
@@ -139,62 +117,46 @@ export class TemporalJoin extends SeveralInputs {
     const key = right.keyOf(row);
     // The old row of an update (-U) is not needed: the new row has the same time, and replaces it.
     if (key === undefined || kind === rowKinds.updateBefore) return;
-    const { versions } = this.#bucket(key);
+    const versions = this.#versions;
     const time = right.timeOf(row);
-    const same = versions.find((version) => version.time === time);
-    if (same !== undefined) {
+    const same = versions.first(key, time);
+    if (same?.time === time) {
       same.isDeleted = isRemoval(kind);
       same.row = row;
-      return this.#versions.change(same);
+      return versions.table.change(same);
     }
-    const version = new Version(isRemoval(kind), row, time);
-    this.#insert(versions, version);
-    this.#versions.add(version);
-    if (versions.length % versionCountMax === 0) this.#removeOld(versions, this.watermark);
+    versions.add(key, new Version(isRemoval(kind), row, time));
+    if (this.#hasPiledUp(key)) this.backlog.run(this.#removeOld(key));
   }
 
-  #bucket(key: RowKey | undefined): Bucket {
-    let bucket = this.#buckets.get(key);
-    if (bucket === undefined) {
-      bucket = { waiting: new TimedRows(), versions: [], dueAt: null };
-      this.#buckets.set(key, bucket);
-    }
-    return bucket;
-  }
-
-  #wait(key: RowKey | undefined, waiting: LeftRow): void {
-    const bucket = this.#bucket(key);
-    bucket.waiting.add(waiting);
-    if (bucket.dueAt === null || waiting.time < bucket.dueAt) this.#lookAgain(key, bucket, waiting.time);
-  }
-
-  #lookAgain(key: RowKey | undefined, bucket: Bucket, time: number): void {
-    bucket.dueAt = time;
-    this.#due.add(time, key);
-  }
-
-  #insert(versions: Version[], version: Version): void {
-    let at = versions.length;
-    while (at > 0 && versions[at - 1]!.time > version.time) at--;
-    versions.splice(at, 0, version);
+  #hasPiledUp(key: RowKey): boolean {
+    const inMemory = this.#versions.countInMemory(key);
+    if (inMemory > 1 || !this.#versions.table.hasRecordsOnDisk) return inMemory % versionCountMax === 0;
+    // The versions on disk are counted once after each eviction.
+    let count = 0;
+    for (const _version of this.#versions.until(key, endOfInput)) if (++count === versionCountMax) return true;
+    return false;
   }
 
   /** Joins the waiting left rows that the watermark has passed, in the order in which they came. */
-  #answer(key: RowKey | undefined, bucket: Bucket, watermark: number): void {
-    const due = bucket.waiting.takeUntil(watermark);
-    bucket.dueAt = null;
-    for (const waiting of due) {
-      this.#waiting.remove(waiting);
-      this.#send(waiting, validAt(bucket.versions, waiting.time));
+  *#answer(watermark: number): Work {
+    for (const [key] of this.#due.takeUntil(watermark)) {
+      let hasAnswered = false;
+      for (const waiting of byArrival(this.#waiting.until(key, watermark))) {
+        this.#waiting.remove(key, waiting);
+        hasAnswered = true;
+        yield this.#send(waiting, this.#versions.lastUntil(key, waiting.time));
+      }
+      if (hasAnswered) yield* this.#removeOld(key);
+      const next = this.#waiting.first(key);
+      if (next !== undefined) this.#due.set(key, next.time);
+      yield holdsNoRecord;
     }
-    this.#removeOld(bucket.versions, watermark);
-    if (bucket.waiting.size > 0) this.#lookAgain(key, bucket, bucket.waiting.firstTime);
-    else if (bucket.versions.length === 0) this.#buckets.delete(key);
   }
 
   #send({ kind, row }: LeftRow, version: Version | undefined): void {
     const { condition, isSame, keepsLeft } = this.#options;
-    const isValid = version !== undefined && !version.isDeleted && !this.#versions.hasExpired(version);
+    const isValid = version !== undefined && !version.isDeleted && !this.#versions.table.hasExpired(version);
     if (isValid && (isSame === null || isSame(row, version.row))) {
       const joined = concatenate(row, version.row);
       if (condition === null || condition(joined) === true) return this.output.onRow(kind, joined);
@@ -203,13 +165,11 @@ export class TemporalJoin extends SeveralInputs {
   }
 
   /** Removes the versions that no left row after the watermark can need, because a later version was already valid at the watermark. */
-  #removeOld(versions: Version[], watermark: number): void {
-    let oldCount = 0;
-    while (oldCount + 1 < versions.length && versions[oldCount + 1]!.time <= watermark) oldCount++;
-    for (const version of versions.splice(0, oldCount)) this.#versions.remove(version);
+  *#removeOld(key: RowKey): Work {
+    let old: Version | null = null;
+    for (const version of this.#versions.until(key, this.watermark)) {
+      if (old !== null) yield this.#versions.remove(key, old);
+      old = version;
+    }
   }
-}
-
-function validAt(versions: readonly Version[], time: number): Version | undefined {
-  return versions.findLast((version) => version.time <= time);
 }

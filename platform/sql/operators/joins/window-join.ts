@@ -1,5 +1,6 @@
 // Joins rows that belong to the same window, when the window closes. So the results never change, and no rows are kept afterwards.
 
+import type { Work } from "../base/backlog.ts";
 import type { RowKey } from "../base/keys.ts";
 import { type Row, type RowFunction, type RowKind, rowKinds } from "../base/row.ts";
 import { SeveralInputs } from "../base/row-operator.ts";
@@ -32,60 +33,50 @@ export class WindowJoin extends SeveralInputs {
   constructor(options: WindowJoinOptions) {
     super(2);
     this.#options = options;
-    this.#rows = new WindowRows(this, 2, (input, row) => this.#keyOf(input, row));
+    this.#rows = new WindowRows(this, 2, (input, row) => (input === 0 ? options.left : options.right).keyOf(row));
   }
 
   override onRow(input: number, _kind: RowKind, row: Row): void {
     const closesAt = (input === 0 ? this.#options.left : this.#options.right).closesAt(row);
     if (this.noteLate(closesAt <= this.watermark)) return this.drop("late");
-    this.#rows.add(input, this.#keyOf(input, row), row, closesAt);
+    this.#rows.add(input, row, closesAt);
   }
 
   protected override advance(time: number): void {
-    this.#rows.close(time, ([left, right]) => this.#join(left!, right!));
-    super.advance(time);
+    if (!this.#rows.isDue(time)) return super.advance(time);
+    this.release(
+      this.#rows.close(time, ([left, right]) => this.#join(left!, right!)),
+      time,
+    );
   }
 
-  /** Returns the row's join key. If a null in the key makes any match impossible, returns the row itself, which equals no other row's key. */
-  #keyOf(input: number, row: Row): unknown {
-    const key = (input === 0 ? this.#options.left : this.#options.right).keyOf(row);
-    return key === undefined ? row : key;
-  }
-
-  #join(left: readonly Row[], right: readonly Row[]): void {
+  *#join(left: Iterable<Row>, right: Iterable<Row>): Work {
     const { kind, left: leftSide, right: rightSide } = this.#options;
+    const isRight = kind === "right";
+    const isFilter = kind === "semi" || kind === "anti";
     const send = (row: Row): void => this.output.onRow(rowKinds.insert, row);
-    if (kind === "semi" || kind === "anti") {
-      for (const row of left)
-        if (right.some((other) => this.#match(row, other) !== null) === (kind === "semi")) send(row);
-      return;
-    }
-    if (kind === "right") {
-      const nulls = new Array<unknown>(leftSide.columnCount).fill(null);
-      for (const row of right) {
-        const joined = left.map((other) => this.#match(other, row)).filter((each) => each !== null);
-        if (joined.length === 0) send(concatenate(nulls, row));
-        joined.forEach(send);
-      }
-      return;
-    }
-    const matched = new Set<Row>();
-    const nulls = new Array<unknown>(rightSide.columnCount).fill(null);
-    for (const row of left) {
+    const padLeft = (row: Row): Row => concatenate(new Array<unknown>(leftSide.columnCount).fill(null), row);
+    const padRight = (row: Row): Row => concatenate(row, new Array<unknown>(rightSide.columnCount).fill(null));
+    /** By their places, because the rows may be decoded again for each row of the other side. */
+    const areMatched: boolean[] = [];
+    for (const row of isRight ? right : left) {
       let isAlone = true;
-      if (right.length > 1) spendSteps(right.length);
-      for (const other of right) {
-        const joined = this.#match(row, other);
-        if (joined === null) continue;
-        isAlone = false;
-        matched.add(other);
-        send(joined);
+      let place = 0;
+      for (const other of isRight ? left : right) {
+        if (place > 0) spendSteps();
+        const joined = isRight ? this.#match(other, row) : this.#match(row, other);
+        if (kind === "full") areMatched[place] ||= joined !== null;
+        place++;
+        isAlone &&= joined === null;
+        if (joined !== null && isFilter) break;
+        yield joined !== null && send(joined);
       }
-      if (isAlone && kind !== "inner") send(concatenate(row, nulls));
+      if (isFilter && isAlone === (kind === "anti")) yield send(row);
+      else if (!isFilter && isAlone && kind !== "inner") yield send(isRight ? padLeft(row) : padRight(row));
     }
     if (kind !== "full") return;
-    const leftNulls = new Array<unknown>(leftSide.columnCount).fill(null);
-    for (const other of right) if (!matched.has(other)) send(concatenate(leftNulls, other));
+    let place = 0;
+    for (const other of right) yield areMatched[place++] !== true && send(padLeft(other));
   }
 
   #match(left: Row, right: Row): Row | null {

@@ -1,10 +1,14 @@
 // OVER in batch mode: waits for all rows before it computes the first result. So every frame and every function is possible, also those that look at later
 // rows.
 import type { Accumulators, Aggregates } from "../aggregates/aggregates.ts";
-import { keyOfColumns, type RowKey } from "../base/keys.ts";
+import type { Work } from "../base/backlog.ts";
+import { areKeysEqual, compareKeys, keyOfColumns, type RowKey } from "../base/keys.ts";
 import { type Row, type RowFunction, type RowKind, rowKinds } from "../base/row.ts";
 import { endOfInput, SingleInput } from "../base/row-operator.ts";
-import { type FrameOptions, frameAt } from "./frame.ts";
+import type { ScratchStore } from "../state/scratch-store.ts";
+import { SortedRows } from "../state/sorted-rows.ts";
+import { type FrameOptions, frameAt, type RowPlace } from "./frame.ts";
+import { PagedRows, type RowList } from "./partition-rows.ts";
 
 /** A function whose result depends on the row's place in its partition and not on a frame, such as RANK. */
 export interface PlaceFunction {
@@ -25,53 +29,72 @@ export interface BatchOverOptions extends FrameOptions {
 export class BatchOver extends SingleInput {
   readonly #options: BatchOverOptions;
   readonly #keyOf: RowFunction<RowKey>;
-  readonly #partitions = new Map<RowKey, Row[]>();
-  #rowCount = 0;
-  readonly #gauge = this.gaugeOfRows(() => this.#rowCount);
+  readonly #rows: SortedRows;
 
   constructor(options: BatchOverOptions) {
     super();
     this.#options = options;
-    this.#keyOf = keyOfColumns(options.partitionBy);
+    const keyOf = keyOfColumns(options.partitionBy);
+    this.#keyOf = keyOf;
+    this.#rows = new SortedRows(
+      this,
+      (one, other) => compareKeys(keyOf(one), keyOf(other)) || options.order(one, other),
+    );
   }
 
-  override onRow(_kind: RowKind, row: Row): void {
-    const key = this.#keyOf(row);
-    const rows = this.#partitions.get(key);
-    if (rows === undefined) this.#partitions.set(key, [row]);
-    else rows.push(row);
-    this.#rowCount++;
-    this.#gauge.onAdded(row);
+  override onRow(kind: RowKind, row: Row): void {
+    this.#rows.add(kind, row);
   }
 
   protected override advance(time: number): void {
-    if (time === endOfInput) {
-      for (const rows of this.#partitions.values()) this.#answer(rows.sort(this.#options.order));
-      this.#partitions.clear();
-      this.#rowCount = 0;
-    }
-    super.advance(time);
+    if (time === endOfInput) this.release(this.#sendAll(), time);
+    else super.advance(time);
   }
 
-  #answer(rows: readonly Row[]): void {
+  *#sendAll(): Work {
+    const { scratch } = this.#rows;
+    yield* scratch === null ? this.#answerFromMemory() : this.#answerFromDisk(scratch);
+    this.#rows.clear();
+  }
+
+  /** The partitions come in the order of their first rows. */
+  *#answerFromMemory(): Work {
+    const partitions = new Map<RowKey, Row[]>();
+    for (const { row } of this.#rows.inMemory) {
+      const key = this.#keyOf(row);
+      if (partitions.get(key)?.push(row) === undefined) partitions.set(key, [row]);
+    }
+    for (const rows of partitions.values()) yield* this.#answer(rows.sort(this.#options.order));
+  }
+
+  *#answerFromDisk(scratch: ScratchStore): Work {
+    const sorted = this.#rows.sorted()[Symbol.iterator]();
+    for (let next = sorted.next(); next.done !== true; ) {
+      const key = this.#keyOf(next.value.row);
+      const rows = new PagedRows(scratch, this.inlineCountMax);
+      for (; next.done !== true && areKeysEqual(this.#keyOf(next.value.row), key); next = sorted.next())
+        yield rows.push(next.value.row);
+      yield* this.#answer(rows);
+      rows.remove();
+    }
+  }
+
+  *#answer(rows: RowList): Work {
     const { aggregates, calls, order } = this.#options;
-    const frames = new FrameAggregates(rows, this.#options);
-    // The rows that are equal to the current one by ORDER BY: from `firstEqual` up to, but not including, `afterEqual`.
-    let firstEqual = 0;
-    let afterEqual = 0;
-    let distinctCount = 0;
-    for (const [at, row] of rows.entries()) {
-      if (at === afterEqual) {
-        firstEqual = at;
-        distinctCount++;
-        while (afterEqual < rows.length && order(rows[afterEqual]!, row) === 0) afterEqual++;
+    const frames = new FrameAggregates(this.#options);
+    const place = { rows, at: 0, firstEqual: 0, afterEqual: 0, distinctCount: 0 };
+    for (; place.at < rows.length; place.at++) {
+      const row = rows.at(place.at)!;
+      if (place.at === place.afterEqual) {
+        place.firstEqual = place.afterEqual++;
+        place.distinctCount++;
+        while (place.afterEqual < rows.length && order(rows.at(place.afterEqual)!, row) === 0) yield place.afterEqual++;
       }
-      const places = { rows, at, firstEqual, afterEqual, distinctCount };
-      const accumulators = aggregates.calls.length > 0 ? frames.at(at) : [];
+      if (aggregates.calls.length > 0) yield* frames.moveTo(place);
       const results = calls.map((call) =>
-        typeof call === "number" ? aggregates.result(accumulators, call) : placeResult(call, places),
+        typeof call === "number" ? aggregates.result(frames.accumulators, call) : placeResult(call, place),
       );
-      this.output.onRow(rowKinds.insert, [...row, ...results]);
+      yield this.output.onRow(rowKinds.insert, [...row, ...results]);
     }
   }
 }
@@ -81,39 +104,32 @@ export class BatchOver extends SingleInput {
  * once.
  */
 class FrameAggregates {
-  readonly #rows: readonly Row[];
+  accumulators: Accumulators;
   readonly #options: BatchOverOptions;
-  #accumulators: Accumulators;
   #from = 0;
   /** The index after the last row that was added to the accumulators. */
   #end = 0;
 
-  constructor(rows: readonly Row[], options: BatchOverOptions) {
-    this.#rows = rows;
+  constructor(options: BatchOverOptions) {
     this.#options = options;
-    this.#accumulators = options.aggregates.create();
+    this.accumulators = options.aggregates.create();
   }
 
-  at(at: number): Accumulators {
+  *moveTo(place: RowPlace): Work {
     const { aggregates } = this.#options;
-    const [from, last] = frameAt(this.#rows, at, this.#options);
+    const [from, last] = frameAt(place, this.#options);
     const isAhead = from >= this.#from && last + 1 >= this.#end;
     if (!isAhead || from >= this.#end || (from > this.#from && !aggregates.canRetract)) {
-      this.#accumulators = aggregates.create();
+      this.accumulators = aggregates.create();
       this.#from = from;
       this.#end = from;
     }
-    for (; this.#end <= last; this.#end++) aggregates.add(this.#accumulators, this.#rows[this.#end]!);
-    for (; this.#from < from; this.#from++) aggregates.retract(this.#accumulators, this.#rows[this.#from]!);
-    return this.#accumulators;
+    for (; this.#end <= last; this.#end++) yield aggregates.add(this.accumulators, place.rows.at(this.#end)!);
+    for (; this.#from < from; this.#from++) yield aggregates.retract(this.accumulators, place.rows.at(this.#from)!);
   }
 }
 
-interface Places {
-  readonly rows: readonly Row[];
-  readonly at: number;
-  readonly firstEqual: number;
-  readonly afterEqual: number;
+interface Places extends RowPlace {
   /** How many different values of ORDER BY there are up to this row: the result of DENSE_RANK. */
   readonly distinctCount: number;
 }
@@ -132,12 +148,13 @@ function placeResult({ args, name }: PlaceFunction, places: Places): unknown {
     case "CUME_DIST":
       return afterEqual / rows.length;
     case "NTILE":
-      return tileOf(at, rows.length, Number(args[0]!(rows[at]!)));
+      return tileOf(at, rows.length, Number(args[0]!(rows.at(at)!)));
   }
-  const distance = args[1] === undefined ? 1 : Number(args[1](rows[at]!));
-  const other = rows[name === "LAG" ? at - distance : at + distance];
+  const distance = args[1] === undefined ? 1 : Number(args[1](rows.at(at)!));
+  const otherAt = name === "LAG" ? at - distance : at + distance;
+  const other = Number.isInteger(otherAt) && otherAt >= 0 ? rows.at(otherAt) : undefined;
   if (other !== undefined) return args[0]!(other);
-  return args[2]?.(rows[at]!) ?? null;
+  return args[2]?.(rows.at(at)!) ?? null;
 }
 
 /** NTILE: returns the number of the row's tile. If the rows cannot be divided evenly, the first tiles have one row more. */

@@ -1,5 +1,6 @@
 // The frame of a function with OVER: the rows around the current one that the function sees.
-import type { Row, RowFunction, RowOrder } from "../base/row.ts";
+import type { RowFunction, RowOrder } from "../base/row.ts";
+import type { RowList } from "./partition-rows.ts";
 
 export interface Frame {
   /**
@@ -25,42 +26,41 @@ export interface FrameOptions {
   readonly rangeOf: RowFunction<number | null> | null;
 }
 
-/**
- * Returns the indexes of the first and the last row in the frame of the row at index `at`. `rows` is the ordered partition. If the last index is lower than the
- * first one, the frame is empty.
- */
-export function frameAt(rows: readonly Row[], at: number, options: FrameOptions): [number, number] {
-  const { from, to, unit } = options.frame;
-  const last = rows.length - 1;
-  const start = unit === "ROWS" ? at + from : rangeStart(rows, at, from, options);
-  const end = unit === "ROWS" ? at + to : rangeEnd(rows, at, to, options);
-  return [Math.max(start, 0), Math.min(end, last)];
+/** Where a row is in its ordered partition. */
+export interface RowPlace {
+  readonly rows: RowList;
+  readonly at: number;
+  /** The rows that are equal to it by ORDER BY: from `firstEqual` up to, but not including, `afterEqual`. */
+  readonly firstEqual: number;
+  readonly afterEqual: number;
 }
 
-function rangeStart(rows: readonly Row[], at: number, distance: number, options: FrameOptions): number {
+/** Returns the indexes of the first and the last row in a row's frame. If the last index is lower than the first one, the frame is empty. */
+export function frameAt(place: RowPlace, options: FrameOptions): [number, number] {
+  const { from, to, unit } = options.frame;
+  const start = unit === "ROWS" ? place.at + from : rangeStart(place, from, options);
+  const end = unit === "ROWS" ? place.at + to : rangeEnd(place, to, options);
+  return [Math.max(start, 0), Math.min(end, place.rows.length - 1)];
+}
+
+function rangeStart({ at, firstEqual, rows }: RowPlace, distance: number, options: FrameOptions): number {
   if (distance === Number.NEGATIVE_INFINITY) return 0;
   const limit = distance === 0 ? null : limitOf(rows, at, distance, options);
-  if (limit !== null) return firstPlace(rows, options, (value) => value >= limit);
-  let place = at;
-  while (place > 0 && options.order(rows[place - 1]!, rows[at]!) === 0) place--;
-  return place;
+  return limit === null ? firstEqual : firstPlace(rows, options, (value) => value >= limit);
 }
 
-function rangeEnd(rows: readonly Row[], at: number, distance: number, options: FrameOptions): number {
+function rangeEnd({ afterEqual, at, rows }: RowPlace, distance: number, options: FrameOptions): number {
   if (distance === Number.POSITIVE_INFINITY) return rows.length - 1;
   const limit = distance === 0 ? null : limitOf(rows, at, distance, options);
-  if (limit !== null) return firstPlace(rows, options, (value) => value > limit) - 1;
-  let place = at;
-  while (place < rows.length - 1 && options.order(rows[place + 1]!, rows[at]!) === 0) place++;
-  return place;
+  return (limit === null ? afterEqual : firstPlace(rows, options, (value) => value > limit)) - 1;
 }
 
 /**
  * Returns the value of ORDER BY at which the frame of a RANGE begins or ends. Null if the current row has NULL there: this end of the frame is then at the
  * first or last row that has NULL too.
  */
-function limitOf(rows: readonly Row[], at: number, distance: number, { rangeOf }: FrameOptions): number | null {
-  const value = rangeOf!(rows[at]!);
+function limitOf(rows: RowList, at: number, distance: number, { rangeOf }: FrameOptions): number | null {
+  const value = rangeOf!(rows.at(at)!);
   return value === null ? null : value + distance;
 }
 
@@ -68,13 +68,13 @@ function limitOf(rows: readonly Row[], at: number, distance: number, { rangeOf }
  * Calls `isInside` with the rows' values of ORDER BY. Returns the index of the first row for which it returns true. It must then return true for all later rows
  * too.
  */
-function firstPlace(rows: readonly Row[], { rangeOf }: FrameOptions, isInside: (value: number) => boolean): number {
-  const ofNull = rangeOf!(rows[0]!) === null ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY;
+function firstPlace(rows: RowList, { rangeOf }: FrameOptions, isInside: (value: number) => boolean): number {
+  const ofNull = rangeOf!(rows.at(0)!) === null ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY;
   let from = 0;
   let to = rows.length;
   while (from < to) {
     const middle = (from + to) >> 1;
-    if (isInside(rangeOf!(rows[middle]!) ?? ofNull)) to = middle;
+    if (isInside(rangeOf!(rows.at(middle)!) ?? ofNull)) to = middle;
     else from = middle + 1;
   }
   return from;

@@ -1,9 +1,13 @@
 // OVER with ORDER BY an event time: a row gets its result when the watermark has passed its time. So a result never changes.
 import type { Accumulators, Aggregates } from "../aggregates/aggregates.ts";
+import { LargeParts } from "../aggregates/large-parts.ts";
+import { holdsNoRecord, type Work } from "../base/backlog.ts";
 import { keyOfColumns, type RowKey } from "../base/keys.ts";
 import { type Row, type RowFunction, type RowKind, rowKinds } from "../base/row.ts";
 import { SingleInput } from "../base/row-operator.ts";
 import { TimeQueue } from "../base/time-queue.ts";
+import { onePerKey } from "../state/record-groups.ts";
+import { RowsByTime } from "../state/rows-by-time.ts";
 import { StateRecord, StateTable } from "../state/state-table.ts";
 
 export interface TimeOverOptions {
@@ -33,9 +37,8 @@ class FrameRow extends StateRecord {
 class Partition extends StateRecord {
   readonly key: RowKey;
   accumulators: Accumulators;
-  waiting = new Map<number, FrameRow[]>();
-  /** The rows that have their results and are still in the frame of later rows. */
-  frame: FrameRow[] = [];
+  /** How many of its rows have their results and are still in the frame of later rows. Null: they must be counted. */
+  frameCount: number | null = 0;
   /** The time up to which all rows have their results. Rows that come later with this time or an earlier one are late. */
   answeredUntil = Number.NEGATIVE_INFINITY;
   /** Only for a RANGE with a bound: the partition is deleted when the watermark reaches this time. New rows of the partition can move the time further. */
@@ -52,9 +55,11 @@ export class TimeOver extends SingleInput {
   readonly #options: TimeOverOptions;
   readonly #keyOf: RowFunction<RowKey>;
   readonly #partitions = new Map<RowKey, Partition>();
-  readonly #due = new TimeQueue<RowKey>();
+  readonly #due: TimeQueue<RowKey>;
   readonly #state: StateTable<Partition>;
-  readonly #rows: StateTable<FrameRow>;
+  /** In each partition, the rows of the frame come before those that wait. */
+  readonly #rows: RowsByTime<FrameRow>;
+  readonly #large: LargeParts;
 
   constructor(options: TimeOverOptions) {
     super();
@@ -63,40 +68,35 @@ export class TimeOver extends SingleInput {
     this.#state = new StateTable<Partition>(this, {
       ttlMs: 0,
       all: () => this.#partitions.values(),
-      save: ({ accumulators, answeredUntil, endsAt, key }) => [key, accumulators, answeredUntil, endsAt],
-      keyOf: ([key]) => key,
-      load: ([key, accumulators, answeredUntil, endsAt]) => {
+      save: (each) => [each.key, each.accumulators, each.answeredUntil, each.endsAt, each.frameCount],
+      load: ([key, accumulators, answeredUntil, endsAt, frameCount = null], _id, isRestored) => {
         const partition = new Partition(key as RowKey, accumulators as Accumulators);
-        partition.answeredUntil = answeredUntil as number;
+        Object.assign(partition, { answeredUntil, endsAt, frameCount });
+        this.#large.attach(partition.accumulators, () => partition.key);
         this.#partitions.set(partition.key, partition);
-        if ((endsAt as number) < Number.POSITIVE_INFINITY) this.#endLater(partition, endsAt as number);
+        if (isRestored && partition.endsAt < Number.POSITIVE_INFINITY) this.#endLater(partition, partition.endsAt);
         return partition;
       },
+      groups: { ...onePerKey(this.#partitions, ([key]) => key as RowKey), mayBeLarge: true },
     });
-    this.#rows = new StateTable<FrameRow>(this, {
-      ttlMs: 0,
-      all: () =>
-        [...this.#partitions.values()].flatMap(({ frame, waiting }) => [...frame, ...[...waiting.values()].flat()]),
+    this.#rows = RowsByTime.open<FrameRow>(this, {
       save: ({ isAnswered, row, time }) => [row, time, isAnswered],
-      keyOf: ([row]) => this.#keyOf(row as Row),
-      load: ([row, time, isAnswered]) => {
-        const kept = new FrameRow(row as Row, time as number, isAnswered as boolean);
-        const partition = this.#partitions.get(this.#keyOf(kept.row))!;
-        if (kept.isAnswered) {
-          // Stored rows are loaded in the order of their arrival, but the frame must have them in the order of their times.
-          const behind = partition.frame.findLastIndex((each) => each.time <= kept.time);
-          partition.frame.splice(behind + 1, 0, kept);
-        } else this.#wait(partition, kept);
-        return kept;
+      make: ([row, time, isAnswered]) => new FrameRow(row as Row, time as number, isAnswered as boolean),
+      keyOf: ({ row }) => this.#keyOf(row),
+      onRestored: ({ isAnswered, row, time }) => {
+        if (!isAnswered) this.#answerLater(this.#keyOf(row), time);
       },
     });
+    this.#due = new TimeQueue({ evictedWith: this.#rows.table.heaps });
+    this.#large = new LargeParts(this, options.aggregates, { merges: false });
   }
 
-  override onRow(_kind: RowKind, row: Row): void {
+  override onRow(kind: RowKind, row: Row): void {
+    if (this.backlog.isPaused) return this.holdRow(kind, row);
     const { aggregates, preceding, timeOf } = this.#options;
     const key = this.#keyOf(row);
     const time = timeOf(row);
-    let partition = this.#partitions.get(key);
+    let partition = this.#find(key);
     // As in Flink: if the frame has no bound, a row is late when the watermark has reached its time. With a bound, it is late only when its partition already
     // has results for the same time or a later one.
     const lateUntil = preceding === Number.POSITIVE_INFINITY ? this.watermark : (partition?.answeredUntil ?? -Infinity);
@@ -106,32 +106,37 @@ export class TimeOver extends SingleInput {
       this.#partitions.set(key, partition);
       this.#state.add(partition);
     }
-    const waiting = new FrameRow(row, time, false);
-    this.#wait(partition, waiting);
-    this.#rows.add(waiting);
+    this.#answerLater(key, time);
+    this.#rows.add(key, new FrameRow(row, time, false));
     if (this.#hasTimeRange) this.#prolong(partition, time);
   }
 
   protected override advance(time: number): void {
+    if (this.#due.isDue(time)) this.release(this.#answerUntil(time), time);
+    else super.advance(time);
+  }
+
+  *#answerUntil(time: number): Work {
     for (const { time: dueAt, what: key } of this.#due.takeUntil(time)) {
-      const partition = this.#partitions.get(key);
-      if (partition !== undefined) this.#answer(partition, dueAt);
+      const partition = this.#find(key);
+      if (partition === undefined) continue;
+      yield* partition.endsAt <= dueAt ? this.#end(partition) : this.#answer(partition, dueAt);
+      yield holdsNoRecord;
     }
-    super.advance(time);
+  }
+
+  #find(key: RowKey): Partition | undefined {
+    this.#state.use(key);
+    return this.#partitions.get(key);
   }
 
   get #hasTimeRange(): boolean {
     return this.#options.unit === "RANGE" && this.#options.preceding < Number.POSITIVE_INFINITY;
   }
 
-  #wait(partition: Partition, row: FrameRow): void {
-    const same = partition.waiting.get(row.time);
-    if (same !== undefined) {
-      same.push(row);
-      return;
-    }
-    partition.waiting.set(row.time, [row]);
-    this.#due.add(row.time, partition.key);
+  /** Call this before the row is added. If the other rows with its time are on disk, they get a second timer. */
+  #answerLater(key: RowKey, time: number): void {
+    if (!this.#rows.hasInMemory(key, time, time)) this.#due.add(time, key);
   }
 
   /**
@@ -151,50 +156,57 @@ export class TimeOver extends SingleInput {
   }
 
   /** Computes and sends the results for all rows with this time. */
-  #answer(partition: Partition, time: number): void {
-    if (partition.endsAt <= time) return this.#end(partition);
-    const rows = partition.waiting.get(time) ?? [];
-    partition.waiting.delete(time);
+  *#answer(partition: Partition, time: number): Work {
+    const { key } = partition;
+    const { aggregates, preceding, unit } = this.#options;
     partition.answeredUntil = time;
     this.#state.change(partition);
-    if (rows.length === 0) return;
-    const { unit } = this.#options;
-    if (unit === "ROWS") {
-      for (const row of rows) {
-        this.#addToFrame(partition, row);
-        this.#send(partition, row);
+    const first = this.#rows.first(key, time);
+    if (first?.time !== time || first.isAnswered) return;
+    if (this.#hasTimeRange)
+      for (const old of this.#rows.until(key, time - preceding))
+        if (time - old.time > preceding) yield this.#leaveFrame(partition, old);
+    if (unit === "RANGE")
+      for (const { row } of this.#rows.between(key, time, time)) {
+        aggregates.add(partition.accumulators, row);
+        yield* this.#large.adjust(partition.accumulators, key) ?? [null];
       }
-      return;
+    for (const row of this.#rows.between(key, time, time)) {
+      this.#enterFrame(partition, row);
+      if (unit === "ROWS") {
+        aggregates.add(partition.accumulators, row.row);
+        const work = this.#large.adjust(partition.accumulators, key);
+        if (work !== null) yield* work;
+      }
+      yield this.#send(partition, row);
     }
-    if (this.#hasTimeRange) this.#shorten(partition, ({ time: old }) => time - old > this.#options.preceding);
-    for (const row of rows) this.#addToFrame(partition, row);
-    for (const row of rows) this.#send(partition, row);
   }
 
-  #addToFrame(partition: Partition, row: FrameRow): void {
-    const { aggregates, preceding, unit } = this.#options;
-    if (preceding === Number.POSITIVE_INFINITY) this.#rows.remove(row);
-    else {
-      row.isAnswered = true;
-      this.#rows.change(row);
-      partition.frame.push(row);
-      // The frame may have one row more than `preceding`: the current one.
-      const tooMany = partition.frame.length - preceding - 1;
-      let left = tooMany;
-      if (unit === "ROWS" && tooMany > 0) this.#shorten(partition, () => left-- > 0);
-    }
-    aggregates.add(partition.accumulators, row.row);
+  #enterFrame(partition: Partition, row: FrameRow): void {
+    const { key } = partition;
+    const { preceding, unit } = this.#options;
+    if (preceding === Number.POSITIVE_INFINITY) return this.#rows.remove(key, row);
+    partition.frameCount = (partition.frameCount ?? this.#countFrame(key)) + 1;
+    row.isAnswered = true;
+    this.#rows.table.change(row);
+    // The frame may have one row more than `preceding`: the current one.
+    while (unit === "ROWS" && partition.frameCount > preceding + 1) this.#leaveFrame(partition, this.#rows.first(key)!);
   }
 
-  /** Removes rows from the beginning of the frame, as long as `isOld` returns true. */
-  #shorten(partition: Partition, isOld: (row: FrameRow) => boolean): void {
-    const { aggregates } = this.#options;
+  #leaveFrame(partition: Partition, old: FrameRow): void {
+    this.#options.aggregates.retract(partition.accumulators, old.row);
+    this.#rows.remove(partition.key, old);
+    if (partition.frameCount !== null) partition.frameCount--;
+  }
+
+  /** Releases up to 0.5 have not stored this count. */
+  #countFrame(key: RowKey): number {
     let count = 0;
-    while (count < partition.frame.length && isOld(partition.frame[count]!)) count++;
-    for (const old of partition.frame.splice(0, count)) {
-      aggregates.retract(partition.accumulators, old.row);
-      this.#rows.remove(old);
+    for (const { isAnswered } of this.#rows.until(key, Number.POSITIVE_INFINITY)) {
+      if (!isAnswered) break;
+      count++;
     }
+    return count;
   }
 
   #send({ accumulators }: Partition, { row }: FrameRow): void {
@@ -204,9 +216,11 @@ export class TimeOver extends SingleInput {
     this.output.onRow(rowKinds.insert, result);
   }
 
-  #end(partition: Partition): void {
-    for (const row of [...partition.frame, ...[...partition.waiting.values()].flat()]) this.#rows.remove(row);
-    this.#partitions.delete(partition.key);
+  *#end(partition: Partition): Work {
+    const { accumulators, key } = partition;
+    for (const row of this.#rows.until(key, Number.POSITIVE_INFINITY)) yield this.#rows.remove(key, row);
+    yield* this.#large.release(accumulators) ?? [];
+    this.#partitions.delete(key);
     this.#state.remove(partition);
   }
 }

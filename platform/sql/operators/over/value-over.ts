@@ -1,7 +1,8 @@
 // OVER with ORDER BY a column that is not a time attribute. A new row can change the results of all rows that come after it in this order. These rows are sent
 // again with their new results.
 
-import type { Aggregates } from "../aggregates/aggregates.ts";
+import type { Accumulators, Aggregates } from "../aggregates/aggregates.ts";
+import type { Work } from "../base/backlog.ts";
 import { areEqual, areRowsEqual, keyOfColumns, type RowKey } from "../base/keys.ts";
 import { isRemoval, type Row, type RowFunction, type RowKind, type RowOrder, rowKinds } from "../base/row.ts";
 import { SingleInput } from "../base/row-operator.ts";
@@ -31,6 +32,8 @@ export class ValueOver extends SingleInput {
   readonly #keyOf: RowFunction<RowKey>;
   readonly #partitions = new Map<RowKey, AnsweredRow[]>();
   readonly #state: StateTable<AnsweredRow>;
+  /** For some long partitions, the accumulators of all their rows. A row at the end then needs no other row. */
+  readonly #totals = new WeakMap<readonly AnsweredRow[], Accumulators>();
 
   constructor(options: ValueOverOptions) {
     super();
@@ -40,7 +43,13 @@ export class ValueOver extends SingleInput {
       ttlMs: options.ttlMs,
       all: () => [...this.#partitions.values()].flat(),
       save: ({ answers, row }) => [row, answers],
-      keyOf: ([row]) => this.#keyOf(row as Row),
+      groups: {
+        keyOf: ([row]) => this.#keyOf(row as Row),
+        memberOf: (_, id) => id,
+        mayBeLarge: true,
+        isInMemory: (key) => this.#partitions.has(key),
+        clear: () => this.#partitions.clear(),
+      },
       load: ([row, answers]) => {
         const answered = new AnsweredRow(row as Row);
         answered.answers = answers as Row;
@@ -50,15 +59,17 @@ export class ValueOver extends SingleInput {
       },
       forget: (answered) => {
         const rows = this.#rowsOf(answered.row);
-        rows.splice(rows.indexOf(answered), 1);
+        rows.splice(rows.indexOf(answered, firstPlaceOf(rows, answered.row, options.order)), 1);
+        this.#totals.delete(rows);
         if (rows.length === 0) this.#partitions.delete(this.#keyOf(answered.row));
       },
     });
   }
 
   override onRow(kind: RowKind, row: Row): void {
-    if (isRemoval(kind)) this.#remove(row);
-    else this.#insert(kind, row);
+    if (this.backlog.isPaused) return this.holdRow(kind, row);
+    this.#state.use(this.#keyOf(row));
+    this.backlog.run(isRemoval(kind) ? this.#remove(row) : this.#insert(kind, row));
   }
 
   #rowsOf(row: Row): AnsweredRow[] {
@@ -71,12 +82,14 @@ export class ValueOver extends SingleInput {
     return rows;
   }
 
-  #insert(kind: RowKind, row: Row): void {
+  #insert(kind: RowKind, row: Row): Work {
     const rows = this.#rowsOf(row);
     const place = placeFor(rows, row, this.#options.order);
     const answered = new AnsweredRow(row);
     rows.splice(place, 0, answered);
-    this.#answer(rows, this.#firstChange(rows, place), (each, answers) => {
+    const from = this.#firstChange(rows, place);
+    if (from < rows.length - 1) this.#totals.delete(rows);
+    return this.#answer(rows, from, (each, answers) => {
       if (each !== answered) return this.#correct(each, answers);
       each.answers = answers;
       this.#state.add(each);
@@ -84,7 +97,7 @@ export class ValueOver extends SingleInput {
     });
   }
 
-  #remove(row: Row): void {
+  *#remove(row: Row): Work {
     const { order } = this.#options;
     const rows = this.#partitions.get(this.#keyOf(row));
     // Nothing is left of the partition, because its state has expired.
@@ -95,10 +108,11 @@ export class ValueOver extends SingleInput {
     if (answered === undefined) return;
     const from = this.#firstChange(rows, place);
     rows.splice(place, 1);
+    this.#totals.delete(rows);
     this.#state.remove(answered);
     this.output.onRow(rowKinds.delete, this.#result(answered));
     if (rows.length === 0) this.#partitions.delete(this.#keyOf(row));
-    else this.#answer(rows, from, (each, answers) => this.#correct(each, answers));
+    else yield* this.#answer(rows, from, (each, answers) => this.#correct(each, answers));
   }
 
   /**
@@ -110,19 +124,21 @@ export class ValueOver extends SingleInput {
   }
 
   /** Computes the results of the rows from the index `from` on. */
-  #answer(rows: readonly AnsweredRow[], from: number, onAnswers: (row: AnsweredRow, answers: Row) => void): void {
+  *#answer(rows: readonly AnsweredRow[], from: number, onAnswers: (row: AnsweredRow, answers: Row) => void): Work {
     const { aggregates, order, unit } = this.#options;
-    const accumulators = aggregates.create();
-    for (let at = 0; at < rows.length; ) {
+    const totals = this.#totals.get(rows);
+    const accumulators = totals ?? aggregates.create();
+    for (let at = totals === undefined ? 0 : from; at < rows.length; ) {
       let end = at + 1;
       if (unit === "RANGE") while (end < rows.length && order(rows[at]!.row, rows[end]!.row) === 0) end++;
       for (let next = at; next < end; next++) aggregates.add(accumulators, rows[next]!.row);
       if (at >= from) {
         const answers = aggregates.calls.map((_, call) => aggregates.result(accumulators, call));
-        for (let next = at; next < end; next++) onAnswers(rows[next]!, answers);
-      }
+        for (let next = at; next < end; next++) yield onAnswers(rows[next]!, answers);
+      } else if (at % this.inlineCountMax === 0) yield;
       at = end;
     }
+    if (rows.length > this.inlineCountMax) this.#totals.set(rows, accumulators);
   }
 
   #correct(answered: AnsweredRow, answers: Row): void {

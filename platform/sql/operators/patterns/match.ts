@@ -1,12 +1,16 @@
 // MATCH_RECOGNIZE: looks for consecutive rows that fit a pattern. The rows of a partition are tried in the order of their times, when the watermark has passed
 // them.
 
+import { holdsNoRecord, type Work } from "../base/backlog.ts";
 import { keyOfColumns, type RowKey } from "../base/keys.ts";
 import { type Row, type RowFunction, type RowKind, type RowOrder, rowKinds } from "../base/row.ts";
 import { RowError } from "../base/row-error.ts";
 import { SingleInput } from "../base/row-operator.ts";
 import { TimeQueue } from "../base/time-queue.ts";
+import { KeyTimers } from "../state/key-timers.ts";
+import { RowsByTime } from "../state/rows-by-time.ts";
 import { StateRecord, StateTable } from "../state/state-table.ts";
+import { type Attempt, loadPartition, Partition, savePartition } from "./match-partition.ts";
 import { firstOf, lastOf, type TakenRow } from "./matched-rows.ts";
 import { type NextStep, type Pattern, type PatternSteps, patternSteps } from "./pattern.ts";
 
@@ -44,36 +48,21 @@ export const attemptCountMax = 1000;
 /** The bytes of heap that an attempt needs for each row that it has taken. All attempts share the rows themselves. */
 const takenRowBytes = 56;
 
-/** A match that has begun and is not complete yet, or that could still become longer. */
-interface Attempt {
-  readonly step: number;
-  readonly taken: TakenRow;
-  readonly startNumber: number;
-  readonly startTime: number;
-}
+/** A row that waits for the watermark, in a partition that has many of them. */
+class LaterRow extends StateRecord {
+  readonly row: Row;
+  readonly time: number;
 
-class Partition extends StateRecord {
-  readonly groupBy: Row;
-  /** The rows that wait until the watermark has passed their time. The keys of the map are these times. */
-  waiting = new Map<number, Row[]>();
-  attempts: Attempt[] = [];
-  /** Complete matches that are not sent yet, because a match that began earlier may still become complete, and comes first. */
-  complete: Attempt[] = [];
-  rowCount = 0;
-  /** How many rows the open and the complete attempts had taken when they were last counted. */
-  takenCount = 0;
-  /** Whether the partition is in the queue of those whose attempts will exceed WITHIN. */
-  isExpiring = false;
-
-  constructor(groupBy: Row) {
+  constructor(row: Row, time: number) {
     super();
-    this.groupBy = groupBy;
+    this.row = row;
+    this.time = time;
   }
 }
 
 /** A partition is saved as one record, however many rows it holds. For the limit of a job's state, each of these rows counts as a record too. */
 class PartitionTable extends StateTable<Partition> {
-  /** How many rows wait for the watermark, or were taken by attempts, in all partitions. */
+  /** How many rows wait for the watermark, or were taken by attempts, in the partitions in memory. */
   heldRowCount = 0;
 
   override get count(): number {
@@ -91,10 +80,12 @@ export class Match extends SingleInput {
   readonly #keyOf: RowFunction<RowKey>;
   readonly #keyOfGroup: RowFunction<RowKey>;
   readonly #partitions = new Map<RowKey, Partition>();
-  readonly #due = new TimeQueue<Partition>();
+  /** The keys of the partitions, at the times of their waiting rows. */
+  readonly #due: TimeQueue<RowKey>;
   /** The partitions with open attempts, each at the time when its oldest attempt exceeds WITHIN. */
-  readonly #expiring = new TimeQueue<Partition>();
+  readonly #expiring: KeyTimers;
   readonly #state: PartitionTable;
+  readonly #later: RowsByTime<LaterRow>;
   #limit: { readonly rowCountMax: number; readonly onExcess: () => void } | null = null;
 
   constructor(options: MatchOptions) {
@@ -112,19 +103,35 @@ export class Match extends SingleInput {
           scale.weigh(waiting) +
           takenCount * (takenRowBytes + scale.weigh(attempts[0]?.taken.row) / (attempts.length || 1)),
       },
-      keyOf: ([groupBy]) => this.#keyOfGroup(groupBy as Row),
-      load: (values) => {
+      load: (values, _id, isRestored) => {
         const partition = loadPartition(values);
-        this.#partitions.set(this.#keyOfGroup(partition.groupBy), partition);
-        for (const [time, rows] of partition.waiting) {
-          this.#due.add(time, partition);
-          this.#state.heldRowCount += rows.length;
-        }
+        const key = this.#keyOfGroup(partition.groupBy);
+        this.#partitions.set(key, partition);
+        this.#state.heldRowCount += partition.waitingCount;
         this.#countTaken(partition);
+        if (!isRestored) return partition;
+        for (const time of partition.waiting.keys()) this.#due.add(time, key);
         this.#expireLater(partition);
         return partition;
       },
+      groups: {
+        keyOf: ([groupBy]) => this.#keyOfGroup(groupBy as Row),
+        mayBeLarge: true,
+        isInMemory: (key) => this.#partitions.has(key),
+        clear: () => {
+          this.#partitions.clear();
+          this.#state.heldRowCount = 0;
+        },
+      },
     });
+    this.#later = RowsByTime.open<LaterRow>(this, {
+      save: ({ row, time }) => [row, time],
+      make: ([row, time]) => new LaterRow(row as Row, time as number),
+      keyOf: ({ row }) => this.#keyOf(row),
+      onRestored: ({ row, time }) => this.#tryLater(this.#keyOf(row), time),
+    });
+    this.#due = new TimeQueue({ evictedWith: this.#later.table.heaps });
+    this.#expiring = new KeyTimers(this.#state.heaps);
   }
 
   /** How many rows wait for the watermark, or were taken by attempts. A row counts once for each attempt that has taken it. */
@@ -140,12 +147,13 @@ export class Match extends SingleInput {
     this.#limit = { rowCountMax, onExcess };
   }
 
-  override onRow(_kind: RowKind, row: Row): void {
+  override onRow(kind: RowKind, row: Row): void {
+    if (this.backlog.isPaused) return this.holdRow(kind, row);
     const { partitionBy, timeOf } = this.#options;
     const time = timeOf === null ? this.host.now() : timeOf(row);
     if (this.noteLate(timeOf !== null && time <= this.watermark)) return this.drop("late");
     const key = this.#keyOf(row);
-    let partition = this.#partitions.get(key);
+    let partition = this.#find(key);
     if (partition === undefined) {
       partition = new Partition(partitionBy.map((column) => row[column]));
       this.#partitions.set(key, partition);
@@ -155,41 +163,74 @@ export class Match extends SingleInput {
       this.#try(partition, row, time);
       return this.#removeIfEmpty(partition);
     }
-    this.#state.heldRowCount++;
-    const same = partition.waiting.get(time);
-    if (same !== undefined) {
-      same.push(row);
-      return;
+    if (!partition.waiting.has(time)) this.#tryLater(key, time);
+    if (partition.laterCount > 0 || partition.waitingCount >= this.inlineCountMax) {
+      partition.laterCount++;
+      return this.#later.add(key, new LaterRow(row, time));
     }
-    partition.waiting.set(time, [row]);
-    this.#due.add(time, partition);
+    this.#state.heldRowCount++;
+    partition.waitingCount++;
+    if (partition.waiting.get(time)?.push(row) === undefined) partition.waiting.set(time, [row]);
   }
 
   protected override advance(time: number): void {
-    for (const { time: dueAt, what: partition } of this.#due.takeUntil(time)) {
-      const rows = partition.waiting.get(dueAt)!.sort(this.#options.order);
-      partition.waiting.delete(dueAt);
-      this.#state.heldRowCount -= rows.length;
-      this.#state.change(partition);
-      for (const row of rows) this.#try(partition, row, dueAt);
-      this.#removeIfEmpty(partition);
-    }
-    for (const { what: partition } of this.#expiring.takeUntil(time)) this.#expire(partition, time);
-    super.advance(time);
+    if (this.#due.isDue(time) || this.#expiring.isDue(time)) this.release(this.#tryUntil(time), time);
+    else super.advance(time);
   }
 
-  #expireLater(partition: Partition): void {
+  #find(key: RowKey): Partition | undefined {
+    this.#state.use(key);
+    return this.#partitions.get(key);
+  }
+
+  /** Call this before the row is added. If the other rows with its time are on disk, they get a second timer. */
+  #tryLater(key: RowKey, time: number): void {
+    if (!this.#later.hasInMemory(key, time, time)) this.#due.add(time, key);
+  }
+
+  *#tryUntil(watermark: number): Work {
+    for (const { time, what: key } of this.#due.takeUntil(watermark)) {
+      const partition = this.#find(key);
+      if (partition === undefined) continue;
+      this.#state.change(partition);
+      for (const [at, row] of this.#takeWaiting(key, partition, time).sort(this.#options.order).entries()) {
+        if (at > 0) yield;
+        this.#try(partition, row, time);
+      }
+      this.#removeIfEmpty(partition);
+      yield holdsNoRecord;
+    }
+    for (const [key] of this.#expiring.takeUntil(watermark)) {
+      const partition = this.#find(key);
+      if (partition !== undefined) this.#expire(partition, watermark);
+      yield holdsNoRecord;
+    }
+  }
+
+  #takeWaiting(key: RowKey, partition: Partition, time: number): Row[] {
+    const rows = partition.waiting.get(time) ?? [];
+    partition.waiting.delete(time);
+    partition.waitingCount -= rows.length;
+    this.#state.heldRowCount -= rows.length;
+    if (partition.laterCount === 0) return rows;
+    for (const later of this.#later.until(key, time)) {
+      this.#later.remove(key, later);
+      partition.laterCount--;
+      rows.push(later.row);
+    }
+    return rows;
+  }
+
+  #expireLater({ attempts, groupBy }: Partition): void {
     const { timeOf, withinMs } = this.#options;
-    if (withinMs === null || timeOf === null || partition.isExpiring || partition.attempts.length === 0) return;
-    partition.isExpiring = true;
+    if (withinMs === null || timeOf === null || attempts.length === 0) return;
     // The attempts are in the order in which they began.
-    this.#expiring.add(partition.attempts[0]!.startTime + withinMs, partition);
+    this.#expiring.set(this.#keyOfGroup(groupBy), attempts[0]!.startTime + withinMs);
   }
 
   /** Gives up the attempts that no row after this watermark can continue. Otherwise a partition that gets no more rows would keep them forever. */
   #expire(partition: Partition, watermark: number): void {
     const withinMs = this.#options.withinMs!;
-    partition.isExpiring = false;
     partition.attempts = partition.attempts.filter(({ startTime }) => startTime + withinMs > watermark);
     this.#state.change(partition);
     this.#sendComplete(partition);
@@ -199,12 +240,12 @@ export class Match extends SingleInput {
   }
 
   /**
-   * Removes a partition that holds no row and is in no queue. Its next row makes a new one, which numbers its rows from 0 again. Only `^` would notice that, so
+   * Removes a partition that holds no row. Its next row makes a new one, which numbers its rows from 0 again. Only `^` would notice that, so
    * with `^` the partition stays.
    */
   #removeIfEmpty(partition: Partition): void {
-    const { groupBy, isExpiring, takenCount, waiting } = partition;
-    if (takenCount > 0 || waiting.size > 0 || isExpiring || this.#options.startsAnchored) return;
+    const { groupBy, laterCount, takenCount, waiting } = partition;
+    if (takenCount > 0 || waiting.size > 0 || laterCount > 0 || this.#options.startsAnchored) return;
     this.#partitions.delete(this.#keyOfGroup(groupBy));
     this.#state.remove(partition);
   }
@@ -310,43 +351,4 @@ function firstWays(attempts: readonly Attempt[]): Attempt[] {
     const way = `${startNumber} ${step}`;
     return !seen.has(way) && seen.add(way);
   });
-}
-
-/**
- * Returns the partition's state for a snapshot. Several attempts to match the pattern may have rows in common. So each row is written once, and the attempts
- * refer to it by its number.
- */
-function savePartition({ attempts, complete, groupBy, rowCount, waiting }: Partition): readonly unknown[] {
-  const places = new Map<TakenRow, number>();
-  const rows: unknown[] = [];
-  const place = (taken: TakenRow | null): number => {
-    if (taken === null) return -1;
-    const chain: TakenRow[] = [];
-    for (let each: TakenRow | null = taken; each !== null && !places.has(each); each = each.before) chain.push(each);
-    for (const each of chain.reverse()) {
-      places.set(each, rows.length);
-      rows.push([each.variable, each.row, each.number, each.before === null ? -1 : places.get(each.before)!]);
-    }
-    return places.get(taken)!;
-  };
-  const save = (each: Attempt): unknown[] => [each.step, place(each.taken), each.startNumber, each.startTime];
-  return [groupBy, rowCount, waiting, attempts.map(save), complete.map(save), rows];
-}
-
-function loadPartition([groupBy, rowCount, waiting, attempts, complete, rows]: readonly unknown[]): Partition {
-  const taken: TakenRow[] = [];
-  for (const [variable, row, number, before] of rows as [number, Row, number, number][])
-    taken.push({ variable, row, number, before: taken[before] ?? null });
-  const load = ([step, place, startNumber, startTime]: readonly number[]): Attempt => ({
-    step: step!,
-    taken: taken[place!]!,
-    startNumber: startNumber!,
-    startTime: startTime!,
-  });
-  const partition = new Partition(groupBy as Row);
-  partition.rowCount = rowCount as number;
-  partition.waiting = waiting as Map<number, Row[]>;
-  partition.attempts = (attempts as number[][]).map(load);
-  partition.complete = (complete as number[][]).map(load);
-  return partition;
 }

@@ -1,10 +1,13 @@
 // Runs process table functions, as Flink calls them: functions of the user that process all changes of a table. Such a function gets the rows of a partition
 // one after the other. It can keep state for each partition, and can set timers by event time.
+
+import { holdsNoRecord, type Work } from "../base/backlog.ts";
 import { keyOfColumns, type RowKey } from "../base/keys.ts";
 import type { Row, RowFunction, RowKind } from "../base/row.ts";
 import { rowKinds } from "../base/row.ts";
 import { SeveralInputs } from "../base/row-operator.ts";
 import { TimeQueue } from "../base/time-queue.ts";
+import { onePerKey } from "../state/record-groups.ts";
 import { StateRecord, StateTable } from "../state/state-table.ts";
 
 /**
@@ -68,9 +71,7 @@ export class ProcessRows extends SeveralInputs {
   readonly #keys: readonly RowFunction<RowKey>[];
   readonly #keyOfPartition: RowFunction<RowKey>;
   readonly #partitions = new Map<RowKey, Partition>();
-  readonly #due = new TimeQueue<readonly [Partition, string | number]>(
-    ([{ timers }, name], time) => timers.get(name) === time,
-  );
+  readonly #due: TimeQueue<readonly [key: RowKey, name: string | number]>;
   readonly #table: StateTable<Partition>;
 
   constructor(options: ProcessRowsOptions) {
@@ -78,19 +79,31 @@ export class ProcessRows extends SeveralInputs {
     this.#options = options;
     this.#keys = options.inputs.map(({ partitionBy }) => keyOfColumns(partitionBy));
     this.#keyOfPartition = keyOfColumns([...options.inputs[0]!.partitionBy.keys()]);
+    const make = ([key, state, timers]: readonly unknown[]): Partition =>
+      new Partition(key as Row, state as unknown[], timers as [string | number, number][]);
     this.#table = new StateTable<Partition>(this, {
       ttlMs: options.ttlMs,
       all: () => this.#partitions.values(),
       save: ({ key, state, timers }) => [key, state, [...timers]],
-      load: ([key, state, timers]) => {
-        const partition = new Partition(key as Row, state as unknown[], timers as [string | number, number][]);
-        this.#partitions.set(this.#keyOfPartition(partition.key), partition);
-        for (const [name, time] of partition.timers) this.#due.add(time, [partition, name]);
+      make,
+      load: (values, _id, isRestored) => {
+        const partition = make(values);
+        const key = this.#keyOfPartition(partition.key);
+        this.#partitions.set(key, partition);
+        if (isRestored) for (const [name, time] of partition.timers) this.#due.add(time, [key, name]);
         return partition;
       },
+      groups: { ...onePerKey(this.#partitions, ([key]) => this.#keyOfPartition(key as Row)), mayBeLarge: true },
       // As in Flink, only the function's state expires, and not the timers.
       isNeeded: ({ timers }) => timers.size > 0,
       forget: ({ key }) => this.#partitions.delete(this.#keyOfPartition(key)),
+    });
+    this.#due = new TimeQueue({
+      evictedWith: this.#table.heaps,
+      isWaiting: ([key, name], time) => {
+        const partition = this.#partitions.get(key);
+        return partition === undefined ? this.#table.hasRecordsOnDisk : partition.timers.get(name) === time;
+      },
     });
   }
 
@@ -102,18 +115,30 @@ export class ProcessRows extends SeveralInputs {
   }
 
   protected override advance(time: number): void {
+    if (this.#due.isDue(time)) this.release(this.#fireUntil(time), time);
+    else super.advance(time);
+  }
+
+  *#fireUntil(time: number): Work {
     for (const { time: at, what } of this.#due.takeUntil(time)) {
-      const [partition, name] = what;
-      if (partition.timers.get(name) !== at) continue;
-      partition.timers.delete(name);
-      this.#change(partition);
-      this.#options.function.onTimer?.(this.#callOf(partition, at), typeof name === "string" ? name : null);
+      const [key, name] = what;
+      const partition = this.#find(key);
+      if (partition?.timers.get(name) === at) {
+        partition.timers.delete(name);
+        this.#change(partition);
+        this.#options.function.onTimer?.(this.#callOf(partition, at), typeof name === "string" ? name : null);
+      }
+      yield holdsNoRecord;
     }
-    super.advance(time);
+  }
+
+  #find(key: RowKey): Partition | undefined {
+    this.#table.use(key);
+    return this.#partitions.get(key);
   }
 
   #partitionOf(key: RowKey, columns: readonly number[], row: Row): Partition {
-    let partition = this.#partitions.get(key);
+    let partition = this.#find(key);
     if (partition !== undefined) {
       this.#change(partition);
       return partition;
@@ -146,7 +171,7 @@ export class ProcessRows extends SeveralInputs {
       send: (row, kind = rowKinds.insert) => this.output.onRow(kind, this.#options.resultOf(key, row, time)),
       setTimer: (at, name) => {
         timers.set(name ?? at, at);
-        this.#due.add(at, [partition, name ?? at]);
+        this.#due.add(at, [this.#keyOfPartition(key), name ?? at]);
       },
       clearTimer: (timer) => timers.delete(timer),
       clearTimers: () => timers.clear(),

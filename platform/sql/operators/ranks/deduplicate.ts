@@ -1,4 +1,5 @@
 // Deduplication, which SQL writes as ROW_NUMBER() … = 1 with ORDER BY a time attribute: keeps the first or the last row of each key.
+import { holdsNoRecord, type Work } from "../base/backlog.ts";
 import { areRowsEqual, keyOfColumns, type RowKey } from "../base/keys.ts";
 import { type Row, type RowFunction, type RowKind, rowKinds } from "../base/row.ts";
 import { SingleInput } from "../base/row-operator.ts";
@@ -22,26 +23,21 @@ abstract class Deduplicate extends SingleInput {
   protected readonly state: StateTable<KeptRow>;
   protected readonly keyOf: RowFunction<RowKey>;
 
-  /**
-   * `mayBeOnDisk`: whether stored rows may be only on disk while they are not used. This works only if a new row never needs another stored row than the one
-   * with the same key.
-   */
-  constructor(partitionBy: readonly number[], ttlMs: number, mayBeOnDisk = true) {
+  constructor(partitionBy: readonly number[], ttlMs: number) {
     super();
     this.keyOf = keyOfColumns(partitionBy);
     this.state = new StateTable<KeptRow>(this, {
       ttlMs,
       all: () => this.rows.values(),
       save: ({ isSent, row }) => [row, isSent],
-      keyOf: ([row]) => this.keyOf(row as Row),
-      load: ([row, isSent]) => {
+      load: ([row, isSent], _id, isRestored) => {
         const kept = new KeptRow(row as Row, isSent as boolean);
         this.rows.set(this.keyOf(kept.row), kept);
-        this.onRestored(kept);
+        if (isRestored) this.onRestored(kept);
         return kept;
       },
       forget: (kept) => this.rows.delete(this.keyOf(kept.row)),
-      ...(mayBeOnDisk ? { groups: onePerKey(this.rows, ([row]) => this.keyOf(row as Row)) } : {}),
+      groups: onePerKey(this.rows, ([row]) => this.keyOf(row as Row)),
     });
   }
 
@@ -77,38 +73,48 @@ export class KeepFirstArrival extends Deduplicate {
 /** Keeps the row of each key with the lowest event time. It is sent when the watermark has passed its time, and never changes. */
 export class KeepFirstByTime extends Deduplicate {
   readonly #timeOf: RowFunction<number>;
-  readonly #due = new TimeQueue<KeptRow>();
+  readonly #due = new TimeQueue<RowKey>({ evictedWith: this.state.heaps });
 
   constructor(partitionBy: readonly number[], ttlMs: number, timeOf: RowFunction<number>) {
-    super(partitionBy, ttlMs, false);
+    super(partitionBy, ttlMs);
     this.#timeOf = timeOf;
   }
 
-  override onRow(_kind: RowKind, row: Row): void {
+  override onRow(kind: RowKind, row: Row): void {
+    if (this.backlog.isPaused) return this.holdRow(kind, row);
     const time = this.#timeOf(row);
     if (this.noteLate(time < this.watermark)) return this.drop("late");
     const key = this.keyOf(row);
-    let kept = this.find(key);
-    if (kept === undefined) kept = this.keep(key, row, false);
+    const kept = this.find(key);
+    if (kept === undefined) this.keep(key, row, false);
     else if (!kept.isSent && time < this.#timeOf(kept.row)) {
       kept.row = row;
       this.state.change(kept);
     } else return;
-    this.#due.add(time, kept);
+    this.#due.add(time, key);
   }
 
   protected override advance(time: number): void {
-    for (const { what: kept } of this.#due.takeUntil(time)) {
-      if (kept.isSent || kept.id < 0) continue;
-      kept.isSent = true;
-      this.state.change(kept);
-      this.output.onRow(rowKinds.insert, kept.row);
+    if (this.#due.isDue(time)) this.release(this.#sendUntil(time), time);
+    else super.advance(time);
+  }
+
+  *#sendUntil(time: number): Work {
+    for (const { time: dueAt, what: key } of this.#due.takeUntil(time)) {
+      this.state.use(key);
+      const kept = this.rows.get(key);
+      // A row with a later time has replaced an expired one, and has a timer of its own.
+      if (kept !== undefined && !kept.isSent && this.#timeOf(kept.row) <= dueAt) {
+        kept.isSent = true;
+        this.state.change(kept);
+        this.output.onRow(rowKinds.insert, kept.row);
+      }
+      yield holdsNoRecord;
     }
-    super.advance(time);
   }
 
   protected override onRestored(kept: KeptRow): void {
-    if (!kept.isSent) this.#due.add(this.#timeOf(kept.row), kept);
+    if (!kept.isSent) this.#due.add(this.#timeOf(kept.row), this.keyOf(kept.row));
   }
 }
 

@@ -1,5 +1,6 @@
 // Keeps the current row of each key of a table that change data capture delivers, and sends what each incoming change
 // does to these rows. So a change that arrives twice counts once, and an update or a delete needs no old row.
+import { finish, holdsNoRecord, type Work } from "../base/backlog.ts";
 import { areRowsEqual, keyOfColumns, type RowKey } from "../base/keys.ts";
 import { type Row, type RowFunction, type RowKind, rowKinds } from "../base/row.ts";
 import { RowError } from "../base/row-error.ts";
@@ -105,8 +106,10 @@ export class ApplyChanges extends RowOperator {
     this.#splitCount++;
     // The rows that follow may be the first ones with these columns.
     this.#originState.change(this.#origin);
-    return {
+    const { backlog } = this;
+    const input: RowInput = {
       onRow: (kind, row) => {
+        if (backlog.isPaused) return this.#hold(input, kind, row);
         const old = before;
         before = undefined;
         if (kind === rowKinds.updateBefore) before = row;
@@ -121,13 +124,19 @@ export class ApplyChanges extends RowOperator {
         }
       },
       onWatermark: (time) => {
+        if (backlog.isPaused) return backlog.hold(() => input.onWatermark(time));
         if (time === endOfInput && --this.#openCount === 0)
           for (const { row } of this.#incomplete.inMemory.values()) this.#refuse(row);
         output.onWatermark(time);
       },
-      onIdle: (isIdle) => output.onIdle(isIdle),
+      onIdle: (isIdle) => (backlog.isPaused ? backlog.hold(() => input.onIdle(isIdle)) : output.onIdle(isIdle)),
       kept: this.#keptFor(output),
     };
+    return input;
+  }
+
+  #hold(input: RowInput, kind: RowKind, row: Row): void {
+    this.backlog.hold(() => input.onRow(kind, row));
   }
 
   #keptFor(output: RowInput): KeptTable {
@@ -154,16 +163,23 @@ export class ApplyChanges extends RowOperator {
     this.#origin.filledMs = null;
     this.#origin.ttlMsMin = this.#ttlMs;
     this.#originState.change(this.#origin);
-    this.#incomplete.clear(() => {});
+    const deleteAll = (): void => this.backlog.run(this.#deleteAll(output));
+    if (this.backlog.isPaused) this.backlog.hold(deleteAll);
+    else deleteAll();
+  }
+
+  *#deleteAll(output: RowInput): Work {
+    finish(this.#incomplete.takeAll());
     this.#incompleteSince.clear();
-    this.#rows.clear((row) => {
+    for (const row of this.#rows.takeAll()) {
       if (row.includes(undefined))
         throw new RowError(
           "the table was truncated, and the savepoint from which the job started lacks columns of its rows: start the job again without its state",
         );
       this.#noteDeleted(this.#keyOf(row), row);
       output.onRow(rowKinds.delete, row);
-    });
+      yield holdsNoRecord;
+    }
   }
 
   override onClock(now: number): void {

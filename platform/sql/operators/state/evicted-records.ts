@@ -1,14 +1,16 @@
-// The records of one state table that have left the memory. They are in a scratch store that ends with the job's run, so
-// its format may change. A record is either in memory or here, and never in both places.
+// The records of one state table that have left the memory. A record is either in memory or in the scratch store, and
+// never in both places.
 //
 // The store has two kinds of entries. One is the record under its group and member. The other one, under the record's
 // id, is a change that the next checkpoint must store.
 import { createHash } from "node:crypto";
 import { ByteReader, ByteWriter } from "@blumfeld/core/base";
-import { prefixEnd, type StateChange, type StateEntry, type StateStore } from "@blumfeld/state";
+import { prefixEnd, type StateChange, type StateEntry } from "@blumfeld/state";
 import type { RowKey } from "../base/keys.ts";
-import type { RecordGroups } from "./record-groups.ts";
-import { type ObjectForms, plainOnly, readValue, writeValue } from "./value-codec.ts";
+import { mergeSorted } from "../base/merge-sorted.ts";
+import type { KeyParts, RecordGroups } from "./record-groups.ts";
+import type { ScratchStore } from "./scratch-store.ts";
+import { plainOnly, readValue, writeValue } from "./value-codec.ts";
 
 /** A record of an operator's state, as a store has it. */
 export interface StoredRecord {
@@ -21,20 +23,11 @@ export interface EvictedRecord extends StoredRecord {
   readonly key: Buffer;
 }
 
-/** The store that all tables of a subtask share. */
-export class ScratchStore {
-  readonly store: Pick<StateStore, "get" | "prefix" | "range" | "restore">;
-  readonly forms: ObjectForms;
-  #tableCount = 0;
-
-  constructor(store: ScratchStore["store"], forms: ObjectForms) {
-    this.store = store;
-    this.forms = forms;
-  }
-
-  nextTableNumber(): number {
-    return this.#tableCount++;
-  }
+/** Which members of a group are read. A bound may have only the first parts of a member, and is included. */
+export interface MemberRange {
+  readonly from?: KeyParts | undefined;
+  readonly to?: KeyParts | undefined;
+  readonly isReverse?: boolean;
 }
 
 const kinds = { record: 0, change: 1 } as const;
@@ -46,13 +39,13 @@ const tags = { ordered: 0xfe, hashed: 0xff } as const;
 /** A longer text in a key is replaced by its hash. */
 const keyTextLengthMax = 256;
 const writerBytes = 64 * 1024;
-const noOffsets: ReadonlyMap<string, number> = new Map();
+const float = new DataView(new ArrayBuffer(8));
 /** The change that removes a record. No encoded record is empty. */
 const removal = Buffer.alloc(0);
 
 export class EvictedRecords {
+  readonly scratch: ScratchStore;
   readonly #store: ScratchStore["store"];
-  readonly #forms: ObjectForms;
   readonly #groups: RecordGroups;
   readonly #table: number;
   readonly #writer = new ByteWriter(writerBytes);
@@ -61,8 +54,8 @@ export class EvictedRecords {
   #hasChanges = false;
 
   constructor(scratch: ScratchStore, groups: RecordGroups) {
+    this.scratch = scratch;
     this.#store = scratch.store;
-    this.#forms = scratch.forms;
     this.#groups = groups;
     this.#table = scratch.nextTableNumber();
   }
@@ -71,23 +64,22 @@ export class EvictedRecords {
   put(id: number, writtenAt: number, own: readonly unknown[], isChanged: boolean): void {
     const key = this.keyOf(own, id);
     this.#writeId(id);
-    writeValue(this.#writer, [writtenAt, ...own], this.#forms);
+    writeValue(this.#writer, [writtenAt, ...own], this.scratch.forms);
     const value = this.#writer.finishContiguous();
     const changes: StateChange[] = [{ key, value }];
     if (isChanged) changes.push({ key: this.#changeKey(id), value: value.subarray(idBytes) });
     this.#hasChanges ||= isChanged;
-    this.#store.restore(changes, noOffsets);
+    this.scratch.write(changes);
   }
 
   delete(key: Buffer): void {
-    this.#store.restore([{ key, value: null }], noOffsets);
+    this.scratch.write([{ key, value: null }]);
   }
 
   /** Notes for the next checkpoint that the table has lost a record. `isStored`: whether an earlier one has it. */
   onRemoved(id: number, isStored: boolean): void {
     this.#hasChanges ||= isStored;
-    if (this.#hasChanges)
-      this.#store.restore([{ key: this.#changeKey(id), value: isStored ? removal : null }], noOffsets);
+    if (this.#hasChanges) this.scratch.write([{ key: this.#changeKey(id), value: isStored ? removal : null }]);
   }
 
   keyOf(own: readonly unknown[], id: number): Buffer {
@@ -95,15 +87,25 @@ export class EvictedRecords {
   }
 
   /** Returns one record or none. `member` is missing if a group has at most one record. */
-  find(group: RowKey, member?: RowKey): readonly EvictedRecord[] {
+  find(group: KeyParts, member?: KeyParts): readonly EvictedRecord[] {
     const key = this.#key(group, member);
     const value = this.#store.get(key);
     return value === null ? [] : [this.#decoded({ key, value })];
   }
 
   /** The records of a group, in the order of their members' bytes. */
-  *of(group: RowKey): Generator<EvictedRecord, void> {
-    for (const entry of this.#store.prefix(this.#key(group, undefined))) yield this.#decoded(entry);
+  *of(group: KeyParts, { from, isReverse = false, to }: MemberRange = {}): Generator<EvictedRecord, void> {
+    const range = { from: this.#key(group, from), to: prefixEnd(this.#key(group, to))!, isReverse };
+    for (const entry of this.#store.range(range)) yield this.#decoded(entry);
+  }
+
+  /** The records of several groups whose keys are numbers. Those with the same member follow each other, in the order of `groups`. */
+  ofEach(groups: readonly number[]): Iterable<EvictedRecord> {
+    const start = this.#key(0, undefined).length;
+    return mergeSorted(
+      groups.map((group) => this.of(group)),
+      (one, other) => one.key.compare(other.key, start, other.key.length, start),
+    );
   }
 
   /** All records, or those from this key on. */
@@ -133,14 +135,14 @@ export class EvictedRecords {
   }
 
   #decoded({ key, value }: StateEntry): EvictedRecord {
-    const values = readValue(new ByteReader(value.subarray(idBytes)), this.#forms) as readonly unknown[];
+    const values = readValue(new ByteReader(value.subarray(idBytes)), this.scratch.forms) as readonly unknown[];
     return { key, id: value.readUIntBE(0, idBytes), values };
   }
 
-  #key(group: RowKey, member: RowKey | undefined): Buffer {
+  #key(group: KeyParts, member: KeyParts | undefined): Buffer {
     this.#writePrefix(kinds.record);
-    this.#writePart(group);
-    if (member !== undefined) this.#writePart(member);
+    this.#writeParts(group);
+    if (member !== undefined) this.#writeParts(member);
     return this.#writer.finishContiguous();
   }
 
@@ -156,12 +158,21 @@ export class EvictedRecords {
     this.#writer.int8(kind);
   }
 
+  #writeParts(parts: KeyParts): void {
+    if (typeof parts !== "object" || parts === null) this.#writePart(parts);
+    else for (const part of parts) this.#writePart(part);
+  }
+
   /** Two parts have the same bytes exactly if they are the same key in a Map, and none is the beginning of another. */
   #writePart(part: RowKey): void {
     const writer = this.#writer;
-    if (typeof part === "number" && Number.isInteger(part) && part >= 0 && part < 2 ** (8 * idBytes)) {
+    if (typeof part === "number" && !Number.isNaN(part)) {
+      // Adding 0 turns -0 into 0. With these bits flipped, the bytes have the order of the numbers.
+      float.setFloat64(0, part + 0);
+      const flipped = part < 0 ? -1 : 0;
       writer.int8(tags.ordered);
-      this.#writeId(part);
+      writer.int32(float.getInt32(0) ^ (flipped | (1 << 31)));
+      writer.int32(float.getInt32(4) ^ flipped);
     } else if (typeof part === "string" && part.length > keyTextLengthMax) {
       writer.int8(tags.hashed);
       writer.raw(createHash("sha256").update(part, "utf16le").digest());

@@ -24,10 +24,10 @@ import {
   ScratchStore,
   SemiJoin,
   SessionAggregate,
-  Sort,
   sameZone,
   TemporalJoin,
   TimeOver,
+  TimeSort,
   TopN,
   takeStateChanges,
   ValueOver,
@@ -179,7 +179,7 @@ const subjects: Readonly<Record<string, Subject>> = {
       return new WindowJoin({ kind: "full", left: windowSide, right: windowSide, condition: null });
     },
   },
-  Sort: { retracts: false, create: () => new Sort((one, other) => timeOf(one) - timeOf(other), timeOf) },
+  TimeSort: { retracts: false, create: () => new TimeSort((one, other) => timeOf(one) - timeOf(other), timeOf) },
   TimeOver: {
     retracts: false,
     create: () => new TimeOver({ partitionBy: [0], timeOf, aggregates: aggregates(), unit: "ROWS", preceding: 2 }),
@@ -268,7 +268,7 @@ function run(
   const scratch = new ScratchStore(new MemoryStore(), plainOnly);
   const open = (): RowOperator => {
     isEvicted = isOnDisk(life++);
-    return create();
+    return Object.assign(create(), isEvicted && { inlineCountMax: 2 });
   };
   const save = (): void => store.write(takeStateChanges([operator], plainOnly));
   let operator = open();

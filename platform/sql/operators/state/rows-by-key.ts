@@ -99,14 +99,18 @@ export class RowsByKey {
     this.#state.remove(record);
   }
 
-  /** Deletes all rows, and calls `take` with each. */
-  clear(take: (row: Row) => void): void {
+  /** Deletes each row, and returns it. The table may be evicted during the loop. */
+  *takeAll(): Iterable<Row> {
     // A row that expires while a large table is cleared is still a row.
+    for (const [key, record] of this.inMemory) {
+      this.inMemory.delete(key);
+      this.#state.remove(record);
+      yield record.row;
+    }
     for (const record of this.#state.everywhere(this.#make)) {
       this.#state.remove(record);
-      take(record.row);
+      yield record.row;
     }
-    this.inMemory.clear();
   }
 
   #record(key: RowKey): KeyedRow | undefined {

@@ -11,6 +11,8 @@ export interface GaugeOptions<Entry> {
   isGone?(record: Entry): boolean;
   /** How many entries the largest Map has in which the operator finds the records. Default: `count`. */
   keyCount?(): number;
+  /** The bytes in the heap that do not depend on `count`. Default: 0. */
+  otherBytes?(): number;
   /** The bytes of the records that are outside of the heap. Default: 0. */
   packedBytes?(): number;
 }
@@ -57,7 +59,8 @@ export class StateGauge<Entry = unknown> {
   /** The estimated bytes in the heap. What samples have gained since the last `measure` is missing. */
   get heapBytes(): number {
     const count = this.#options.count();
-    return count === 0 ? 0 : this.#meanBytes * (count - 1) + Math.max(this.#meanBytes, this.#latestBytes);
+    const ofRecords = count === 0 ? 0 : this.#meanBytes * (count - 1) + Math.max(this.#meanBytes, this.#latestBytes);
+    return ofRecords + (this.#options.otherBytes?.() ?? 0);
   }
 
   get packedBytes(): number {

@@ -2,8 +2,10 @@
 // the form that is fastest for its work. The table knows which of them have changed, so that a snapshot writes no others. When memory is short, the job evicts
 // the records of a table to disk, and they come back when a row needs them: see evicted-records.ts.
 import type { RowKey } from "../base/keys.ts";
-import { type EvictedRecord, EvictedRecords, type ScratchStore, type StoredRecord } from "./evicted-records.ts";
-import type { RecordGroups } from "./record-groups.ts";
+import { type EvictedRecord, EvictedRecords, type MemberRange, type StoredRecord } from "./evicted-records.ts";
+import type { KeyParts, RecordGroups } from "./record-groups.ts";
+import type { ScratchStore } from "./scratch-store.ts";
+import { TableHeaps } from "./spilling-heap.ts";
 import { type GaugeOptions, StateGauge } from "./state-gauge.ts";
 
 /** The smallest part of an operator's state that is saved: a snapshot writes all of its values or none. */
@@ -28,9 +30,9 @@ export interface StateTableOptions<Entry extends StateRecord> {
   save(record: Entry): readonly unknown[];
   /**
    * Makes a record from its saved values, and adds it to the operator's memory. Called for one record after the other, in the order in which they were first
-   * added.
+   * added. `isRestored`: whether the record comes from a checkpoint, and not back from the disk.
    */
-  load(values: readonly unknown[], id: number): Entry;
+  load(values: readonly unknown[], id: number, isRestored: boolean): Entry;
   /**
    * Returns the key of the rows that a record was made from, given the values of `save`. With it, a restored job gives each record to the subtask that gets
    * these rows. Default: the record's group.
@@ -40,6 +42,8 @@ export interface StateTableOptions<Entry extends StateRecord> {
   isNeeded?(record: Entry): boolean;
   /** Removes an expired record from the operator's memory. Needed only with a time to live. */
   forget?(record: Entry): void;
+  /** With this, `isNeeded` and `forget` are called for expired records on disk too. */
+  readonly make?: RecordMaker<Entry>;
   /** If this is set, the operator must call `use` with a group before it looks for the group's records. If it is not set, all records are always in memory. */
   readonly groups?: RecordGroups | undefined;
   /** How the records' memory is estimated. Default: by the values of `save`, which must then be fast and never throw. */
@@ -66,7 +70,7 @@ export type RecordMaker<Entry> = (values: readonly unknown[]) => Entry;
 const staysOnDisk = -1;
 
 /** Loading a larger group for one row takes many times longer than the row. */
-const largeGroupBytesMin = 8 * 1024;
+const largeGroupBytesMin = 32 * 1024;
 
 /** `evict` yields after this many records. */
 const evictedPerStep = 256;
@@ -81,6 +85,8 @@ const sweptMin = 2000;
 
 export class StateTable<Entry extends StateRecord> {
   readonly gauge: StateGauge<Entry>;
+  /** The queues that order the records, and are evicted with them. */
+  readonly heaps = new TableHeaps();
   readonly #owner: StateOwner;
   readonly #options: StateTableOptions<Entry>;
   /** How many records the state table has. */
@@ -113,6 +119,7 @@ export class StateTable<Entry extends StateRecord> {
       count: () => this.#count - this.#countOnDisk,
       weigh: (record, scale) => scale.weigh(options.save(record)),
       isGone: ({ id }) => id < 0,
+      otherBytes: () => this.heaps.bytes,
       ...options.memory,
     });
     owner.tables.push(this as unknown as StateTable<StateRecord>);
@@ -135,11 +142,28 @@ export class StateTable<Entry extends StateRecord> {
     return this.#options.groups !== undefined;
   }
 
+  /** Whether `evict` may be called even while the operator has paused in the middle of a row. */
+  get isNeverHeld(): boolean {
+    return this.#options.groups?.areNeverHeld === true;
+  }
+
+  /** Null before the first eviction. */
+  get scratch(): ScratchStore | null {
+    return this.#evicted?.scratch ?? null;
+  }
+
+  /** The id of the next new record. */
+  get nextId(): number {
+    return this.#nextId;
+  }
+
   /** Whether most records in memory belong to large groups that have come back from the disk, and so would come back again. */
   get hasLargeGroupsInUse(): boolean {
     const { groupCount, recordCount } = this.#back;
-    if (this.#options.groups?.mayBeLarge !== true || 2 * recordCount <= this.countInMemory) return false;
-    return (this.gauge.heapBytes / this.countInMemory) * (recordCount / groupCount) > largeGroupBytesMin;
+    const countInMemory = this.#count - this.#countOnDisk;
+    if (this.#options.groups?.mayBeLarge !== true || 2 * recordCount <= countInMemory) return false;
+    const recordBytes = (this.gauge.heapBytes - this.heaps.bytes) / countInMemory;
+    return recordBytes * (recordCount / groupCount) > largeGroupBytesMin;
   }
 
   get hasRecordsOnDisk(): boolean {
@@ -171,19 +195,42 @@ export class StateTable<Entry extends StateRecord> {
   use(group: RowKey): void {
     if (this.#countOnDisk === 0) return;
     const groups = this.#options.groups!;
-    if (groups.isInMemory(group)) return;
+    if (groups.isInMemory?.(group)) return;
     if (groups.memberOf === undefined) this.#takeBack(this.#evicted!.find(group));
     else this.#takeBack([...this.#evicted!.of(group)].sort((one, other) => one.id - other.id));
   }
 
-  /** Loads one record of a group if it is on disk. The group's other records stay where they are. */
-  useMember(group: RowKey, member: RowKey): void {
-    if (this.#countOnDisk > 0) this.#takeBack(this.#evicted!.find(group, member));
+  /** Loads and returns one record of a group if it is on disk. The group's other records stay where they are. */
+  useMember(group: KeyParts, member: KeyParts): Entry | undefined {
+    return this.#countOnDisk > 0 ? this.#takeBack(this.#evicted!.find(group, member)) : undefined;
   }
 
   /** Reads those records of a group that are on disk, and leaves them there. `change` and `remove` work for them too. */
-  *onDisk(group: RowKey, make: RecordMaker<Entry>): Generator<Entry, void> {
-    if (this.#countOnDisk > 0) for (const record of this.#evicted!.of(group)) yield this.#made(record, make);
+  *onDisk(group: KeyParts, make: RecordMaker<Entry>, range?: MemberRange): Generator<Entry, void> {
+    if (this.#countOnDisk > 0) for (const record of this.#evicted!.of(group, range)) yield this.#made(record, make);
+  }
+
+  /** Like `onDisk`, for one member. */
+  memberOnDisk(group: KeyParts, member: KeyParts, make: RecordMaker<Entry>): Entry | undefined {
+    const [record] = this.#countOnDisk > 0 ? this.#evicted!.find(group, member) : [];
+    return record && this.#made(record, make);
+  }
+
+  /** Like `onDisk`, for several groups. Records with the same member follow each other, in the order of `groups`. */
+  *eachOnDisk(groups: readonly number[], make: RecordMaker<Entry>): Generator<Entry, void> {
+    if (this.#countOnDisk > 0) for (const record of this.#evicted!.ofEach(groups)) yield this.#made(record, make);
+  }
+
+  /** Whether a record was read from the disk without leaving it. */
+  isOnDisk({ changedFor }: Entry): boolean {
+    return changedFor === staysOnDisk;
+  }
+
+  /** Like `change`, for a change that gives the record another group or member. */
+  move(record: Entry, change: () => void): void {
+    if (this.isOnDisk(record)) this.#evicted!.delete(this.#evicted!.keyOf(this.#options.save(record), record.id));
+    change();
+    this.change(record);
   }
 
   /** Returns all records, wherever they are. The operator may remove them in the loop. */
@@ -208,6 +255,7 @@ export class StateTable<Entry extends StateRecord> {
   *evict(scratch: ScratchStore): Generator<void, void> {
     const { all, groups, save } = this.#options;
     this.#evicted ??= new EvictedRecords(scratch, groups!);
+    yield* this.heaps.evict(scratch);
     let count = 0;
     for (const record of all()) {
       const { changedFor, id, writtenAt } = record;
@@ -293,7 +341,7 @@ export class StateTable<Entry extends StateRecord> {
    */
   sweepDisk(isFirst: boolean): void {
     if (this.#countOnDisk === 0 || !this.hasTimeToLive) return;
-    const { ttlMs } = this.#options;
+    const { make, ttlMs } = this.#options;
     const now = this.#owner.host.now();
     const passedMs = now - (this.#sweptAt ?? now);
     this.#sweptAt = now;
@@ -307,7 +355,9 @@ export class StateTable<Entry extends StateRecord> {
         this.#sweep = { from: record.key, count };
         return;
       }
-      if (now - (record.values[0] as number) >= ttlMs) this.#removeFromDisk(record);
+      if (now - (record.values[0] as number) < ttlMs) continue;
+      if (make === undefined) this.#removeFromDisk(record);
+      else this.#end(this.#made(record, make));
     }
   }
 
@@ -340,28 +390,32 @@ export class StateTable<Entry extends StateRecord> {
   /** Loads a saved record. Must be called in the order of the ids. */
   restore(stored: StoredRecord): void {
     this.#count++;
-    this.#load(stored);
+    this.#load(stored, true);
     this.#snapshot = 1;
     this.#nextId = stored.id + 1;
     this.#firstNewId = this.#nextId;
   }
 
-  #takeBack(records: readonly EvictedRecord[]): void {
+  /** Returns the last of the loaded records. */
+  #takeBack(records: readonly EvictedRecord[]): Entry | undefined {
     if (records.length > 0) this.#back.groupCount++;
     this.#back.recordCount += records.length;
+    let loaded: Entry | undefined;
     for (const record of records) {
       this.#evicted!.delete(record.key);
       this.#countOnDisk--;
-      this.#load(record);
+      loaded = this.#load(record, false);
     }
+    return loaded;
   }
 
-  #load({ id, values }: StoredRecord): void {
-    const record = this.#options.load(values.slice(1), id);
+  #load({ id, values }: StoredRecord, isRestored: boolean): Entry {
+    const record = this.#options.load(values.slice(1), id, isRestored);
     record.id = id;
     record.writtenAt = values[0] as number;
     record.changedFor = 0;
     this.gauge.onAdded(record);
+    return record;
   }
 
   #made({ id, values }: StoredRecord, make: RecordMaker<Entry>): Entry {

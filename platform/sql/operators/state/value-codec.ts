@@ -27,6 +27,18 @@ export class LazyList {
   }
 }
 
+/**
+ * Stands for a part of a record that has grown large, and has moved into the records of another table. Releases up to
+ * 0.5 do not know these tables, and refuse a checkpoint with this value instead of ignoring them.
+ */
+export class Detached {
+  readonly number: number;
+
+  constructor(number: number) {
+    this.number = number;
+  }
+}
+
 const tags = {
   null: 0,
   false: 1,
@@ -46,6 +58,7 @@ const tags = {
   map: 11,
   object: 12,
   form: 13,
+  detached: 14,
 } as const;
 
 export function writeValue(writer: ByteWriter, value: unknown, forms: ObjectForms): void {
@@ -81,6 +94,9 @@ export function writeValue(writer: ByteWriter, value: unknown, forms: ObjectForm
     writer.int8(tags.list);
     writer.unsignedVarint(value.length);
     for (const element of value.elements) writeValue(writer, element, forms);
+  } else if (value instanceof Detached) {
+    writer.int8(tags.detached);
+    writeNumber(writer, value.number);
   } else writeObject(writer, value as object, forms);
 }
 
@@ -195,6 +211,8 @@ export function readValue(reader: ByteReader, forms: ObjectForms): unknown {
       }
       return object;
     }
+    case tags.detached:
+      return new Detached(readValue(reader, forms) as number);
     case tags.form: {
       const form = reader.unsignedVarint();
       return forms.load(form, readValue(reader, forms));

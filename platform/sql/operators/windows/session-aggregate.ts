@@ -2,11 +2,14 @@
 // ended.
 
 import type { Accumulators, Aggregates } from "../aggregates/aggregates.ts";
+import { LargeParts } from "../aggregates/large-parts.ts";
+import { finish, holdsNoRecord, type Work } from "../base/backlog.ts";
 import { keyOfColumns, type RowKey } from "../base/keys.ts";
 import { isRemoval, type Row, type RowFunction, type RowKind, rowKinds } from "../base/row.ts";
 import { SingleInput } from "../base/row-operator.ts";
 import { TimeQueue } from "../base/time-queue.ts";
-import { StateRecord, StateTable } from "../state/state-table.ts";
+import { RowsByTime } from "../state/rows-by-time.ts";
+import { StateRecord } from "../state/state-table.ts";
 import type { WindowZone } from "./windows.ts";
 
 export interface SessionAggregateOptions {
@@ -38,6 +41,11 @@ class Session extends StateRecord {
     this.accumulators = accumulators;
     this.count = count;
   }
+
+  /** The sessions of a key do not overlap, so their ends give their order. */
+  get time(): number {
+    return this.end;
+  }
 }
 
 export class SessionAggregate extends SingleInput {
@@ -45,32 +53,24 @@ export class SessionAggregate extends SingleInput {
   readonly #keyOf: RowFunction<RowKey>;
   readonly #keyOfGroup: RowFunction<RowKey>;
   /** The sessions that have not ended yet, by the columns of GROUP BY. */
-  readonly #sessions = new Map<RowKey, Session[]>();
-  readonly #due = new TimeQueue<Session>();
-  readonly #state: StateTable<Session>;
+  readonly #sessions: RowsByTime<Session>;
+  /** Each timer has the key of a session, and a time within it. */
+  readonly #due: TimeQueue<readonly [key: RowKey, time: number]>;
+  readonly #large: LargeParts;
 
   constructor(options: SessionAggregateOptions) {
     super();
     this.#options = options;
     this.#keyOf = keyOfColumns(options.groupBy);
     this.#keyOfGroup = keyOfColumns([...options.groupBy.keys()]);
-    this.#state = new StateTable<Session>(this, {
-      ttlMs: 0,
-      all: () => [...this.#sessions.values()].flat(),
+    this.#sessions = RowsByTime.open<Session>(this, {
       save: ({ accumulators, count, end, groupBy, start }) => [groupBy, start, end, accumulators, count],
-      keyOf: ([groupBy]) => this.#keyOfGroup(groupBy as Row),
-      load: ([groupBy, start, end, accumulators, count]) => {
-        const session = new Session(
-          groupBy as Row,
-          start as number,
-          end as number,
-          accumulators as Accumulators,
-          count as number,
-        );
-        this.#keep(session);
-        return session;
-      },
+      make: (values) => new Session(...(values as ConstructorParameters<typeof Session>)),
+      keyOf: ({ groupBy }) => this.#keyOfGroup(groupBy),
+      onRestored: ({ end, groupBy }) => this.#closeLater(this.#keyOfGroup(groupBy), end),
     });
+    this.#due = new TimeQueue({ evictedWith: this.#sessions.table.heaps });
+    this.#large = new LargeParts(this, options.aggregates, { merges: true });
   }
 
   override onRow(kind: RowKind, row: Row): void {
@@ -80,11 +80,10 @@ export class SessionAggregate extends SingleInput {
     if (time === null) return this.drop("nullTime");
     const start = zone.toLocal(time);
     const end = start + gapMs;
-    const sessions = this.#sessions.get(this.#keyOf(row)) ?? [];
-    const [touched, ...more] = sessions.filter((session) => session.start <= end && session.end >= start);
+    const key = this.#keyOf(row);
+    let session = this.#joinTouched(key, start, end);
     // A row that the watermark has already passed still counts if it belongs to a session that has not ended.
-    if (this.noteLate(touched === undefined && zone.closesAt(end) <= this.watermark)) return this.drop("late");
-    let session = touched;
+    if (this.noteLate(session === undefined && zone.closesAt(end) <= this.watermark)) return this.drop("late");
     if (session === undefined) {
       session = new Session(
         groupBy.map((column) => row[column]),
@@ -93,10 +92,9 @@ export class SessionAggregate extends SingleInput {
         aggregates.create(),
         0,
       );
-      this.#keep(session);
-      this.#state.add(session);
-    } else this.#extend(session, start, end);
-    for (const other of more) this.#join(session, other);
+      this.#sessions.add(key, session);
+      this.#closeLater(key, end);
+    }
     if (isRemoval(kind)) {
       aggregates.retract(session.accumulators, row);
       session.count--;
@@ -104,7 +102,8 @@ export class SessionAggregate extends SingleInput {
       aggregates.add(session.accumulators, row);
       session.count++;
     }
-    this.#state.change(session);
+    finish(this.#large.adjust(session.accumulators, key));
+    this.#sessions.table.change(session);
   }
 
   protected override advance(time: number): void {
@@ -112,49 +111,57 @@ export class SessionAggregate extends SingleInput {
     else super.advance(time);
   }
 
-  *#closeUntil(time: number): Generator<void, void> {
-    for (const { time: dueAt, what: session } of this.#due.takeUntil(time)) {
-      if (session.id < 0) continue;
-      const closesAt = this.#options.zone.closesAt(session.end);
-      // More rows have come since the session was added to the queue, so it ends later.
-      if (closesAt > dueAt) this.#due.add(closesAt, session);
-      else this.#send(session);
-      yield;
+  *#closeUntil(time: number): Work {
+    for (const { time: dueAt, what } of this.#due.takeUntil(time)) {
+      const [key, within] = what;
+      const session = this.#touching(key, within, within);
+      if (session === undefined) continue;
+      // More rows have come since the timer was set, so the session ends later.
+      if (this.#options.zone.closesAt(session.end) > dueAt) this.#closeLater(key, session.end);
+      else {
+        this.#sessions.remove(key, session);
+        this.#send(session);
+        const work = this.#large.release(session.accumulators);
+        if (work !== null) yield* work;
+      }
+      yield holdsNoRecord;
     }
   }
 
-  #keep(session: Session): void {
-    const key = this.#keyOfGroup(session.groupBy);
-    const sessions = this.#sessions.get(key);
-    if (sessions === undefined) this.#sessions.set(key, [session]);
-    else sessions.push(session);
-    this.#due.add(this.#options.zone.closesAt(session.end), session);
+  #closeLater(key: RowKey, end: number): void {
+    this.#due.add(this.#options.zone.closesAt(end), [key, end]);
   }
 
-  #extend(session: Session, start: number, end: number): void {
-    session.start = Math.min(session.start, start);
-    session.end = Math.max(session.end, end);
+  /** The first session that has any of these times. */
+  #touching(key: RowKey, start: number, end: number): Session | undefined {
+    const session = this.#sessions.first(key, start);
+    if (session === undefined || session.start > end) return undefined;
+    this.#large.attach(session.accumulators, () => key);
+    return session;
   }
 
-  /** Merges two sessions, because a new row lies between them and closes the gap. */
-  #join(session: Session, other: Session): void {
-    this.#options.aggregates.merge(session.accumulators, other.accumulators);
-    session.count += other.count;
-    this.#extend(session, other.start, other.end);
-    this.#remove(other);
-  }
-
-  #remove(session: Session): void {
-    const key = this.#keyOfGroup(session.groupBy);
-    const left = this.#sessions.get(key)!.filter((each) => each !== session);
-    if (left.length === 0) this.#sessions.delete(key);
-    else this.#sessions.set(key, left);
-    this.#state.remove(session);
+  /** Extends the session that a row touches. If the row closes the gap between two, they become one. */
+  #joinTouched(key: RowKey, start: number, end: number): Session | undefined {
+    const found = this.#touching(key, start, end);
+    if (found === undefined) return undefined;
+    // A session is at least as long as the gap, so a row cannot touch a third one.
+    const next = found.end < end ? this.#touching(key, found.end + 1, end) : undefined;
+    const [older, other] = next !== undefined && next.id < found.id ? [next, found] : [found, next];
+    const session = this.#sessions.loaded(key, older);
+    if (session !== older) this.#large.attach(session.accumulators, () => key);
+    if (other !== undefined) {
+      this.#sessions.remove(key, other);
+      finish(this.#large.merge(session.accumulators, other.accumulators, key));
+      finish(this.#large.release(other.accumulators));
+      session.count += other.count;
+    }
+    session.start = Math.min(found.start, start);
+    session.end = Math.max((next ?? found).end, end);
+    return session;
   }
 
   #send(session: Session): void {
     const { aggregates, retracts, zone } = this.#options;
-    this.#remove(session);
     if (retracts && session.count <= 0) return;
     const row = session.groupBy.slice();
     for (let call = 0; call < aggregates.calls.length; call++) row.push(aggregates.result(session.accumulators, call));

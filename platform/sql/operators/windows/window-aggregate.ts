@@ -1,7 +1,10 @@
 // GROUP BY window_start, window_end: aggregates the rows of each window. The results of a window are sent once, when the watermark closes it.
 
+import { sum } from "@blumfeld/core/base";
 import type { Accumulators, Aggregates } from "../aggregates/aggregates.ts";
-import { keyOfColumns, type RowKey } from "../base/keys.ts";
+import { LargeParts } from "../aggregates/large-parts.ts";
+import type { Work } from "../base/backlog.ts";
+import { areKeysEqual, keyOfColumns, type RowKey } from "../base/keys.ts";
 import { isRemoval, type Row, type RowFunction, type RowKind, rowKinds } from "../base/row.ts";
 import { SingleInput } from "../base/row-operator.ts";
 import { TimeQueue } from "../base/time-queue.ts";
@@ -43,8 +46,7 @@ class SliceGroup extends StateRecord {
   }
 }
 
-const sliceGroupOf = ([slice, groupBy, accumulators, count]: readonly unknown[]): SliceGroup =>
-  new SliceGroup(slice as number, groupBy as Row, accumulators as Accumulators, count as number);
+type Totals = Pick<SliceGroup, "groupBy" | "accumulators" | "count">;
 
 type Slice = Map<RowKey, SliceGroup>;
 
@@ -64,35 +66,43 @@ export class WindowAggregate extends SingleInput {
   readonly #open = new Map<number, OpenWindow>();
   readonly #due = new TimeQueue<OpenWindow>();
   readonly #state: StateTable<SliceGroup>;
+  readonly #keyOfGroup: RowFunction<RowKey>;
+  readonly #large: LargeParts;
+  readonly #make = ([slice, groupBy, accumulators, count]: readonly unknown[]): SliceGroup => {
+    this.#large.attach(accumulators as Accumulators, () => this.#keyOfGroup(groupBy as Row));
+    return new SliceGroup(slice as number, groupBy as Row, accumulators as Accumulators, count as number);
+  };
 
   constructor(options: WindowAggregateOptions) {
     super();
     this.#options = options;
     this.#keyOf = keyOfColumns(options.groupBy);
     const keyOfGroup = keyOfColumns([...options.groupBy.keys()]);
+    this.#keyOfGroup = keyOfGroup;
+    const slices = this.#slices;
     const groups: RecordGroups = {
       keyOf: ([slice]) => slice as number,
       memberOf: ([, groupBy]) => keyOfGroup(groupBy as Row),
       mayBeLarge: true,
-      // A row needs only one member of a slice.
-      isInMemory: () => false,
       clear: () => {
         for (const slice of this.#slices.values()) slice.clear();
       },
     };
     this.#state = new StateTable<SliceGroup>(this, {
       ttlMs: 0,
-      all: () => [...this.#slices.values()].flatMap((slice) => [...slice.values()]),
+      *all() {
+        for (const slice of slices.values()) yield* slice.values();
+      },
       save: ({ accumulators, count, groupBy, slice }) => [slice, groupBy, accumulators, count],
       keyOf: ([, groupBy]) => keyOfGroup(groupBy as Row),
-      // The other windows merge the groups of several slices.
-      groups: options.windows.kind === "TUMBLE" ? groups : undefined,
+      groups,
       load: (values) => {
-        const group = sliceGroupOf(values);
+        const group = this.#make(values);
         this.#slice(group.slice).set(keyOfGroup(group.groupBy), group);
         return group;
       },
     });
+    this.#large = new LargeParts(this, options.aggregates, { merges: options.windows.kind !== "TUMBLE" });
   }
 
   override onRow(kind: RowKind, row: Row): void {
@@ -123,6 +133,8 @@ export class WindowAggregate extends SingleInput {
       aggregates.add(group.accumulators, row);
       group.count++;
     }
+    const work = this.#large.adjust(group.accumulators, key);
+    if (work !== null) this.backlog.run(work);
   }
 
   protected override advance(time: number): void {
@@ -130,7 +142,7 @@ export class WindowAggregate extends SingleInput {
     else super.advance(time);
   }
 
-  *#closeUntil(time: number): Generator<void, void> {
+  *#closeUntil(time: number): Work {
     for (const { what: window } of this.#due.takeUntil(time)) yield* this.#close(window);
   }
 
@@ -165,14 +177,13 @@ export class WindowAggregate extends SingleInput {
     return slice;
   }
 
-  *#close({ end, slices }: OpenWindow): Generator<void, void> {
+  *#close({ end, slices }: OpenWindow): Work {
     const { aggregates, hasOwnStart, retracts, windows, zone } = this.#options;
     this.#open.delete(end);
     const ordered = [...slices].sort((one, other) => one - other);
-    const groups = windows.kind === "CUMULATE" ? this.#fold(ordered) : this.#merge(ordered);
     const start = windows.startOf(end, ordered[0]!);
     const closesAt = zone.closesAt(end);
-    const send = ({ accumulators, count, groupBy }: Pick<SliceGroup, "groupBy" | "accumulators" | "count">): void => {
+    const send = ({ accumulators, count, groupBy }: Totals): void => {
       if (retracts && count <= 0) return;
       const row = groupBy.slice();
       const ownStart = hasOwnStart ? row.pop() : start;
@@ -180,24 +191,57 @@ export class WindowAggregate extends SingleInput {
       row.push(ownStart, end, closesAt);
       this.output.onRow(rowKinds.insert, row);
     };
-    for (const group of this.#state.onDisk(end, sliceGroupOf)) {
-      this.#state.remove(group);
-      yield send(group);
-    }
-    for (const group of groups.values()) yield send(group);
-    for (const slice of ordered) if (windows.endsOf(slice).at(-1) === end) this.#removeSlice(slice);
+    if (windows.kind === "CUMULATE") for (const slice of ordered.splice(1)) yield* this.#fold(slice, ordered[0]!);
+    const ending = ordered.filter((slice) => windows.endsOf(slice).at(-1) === end);
+    if (ordered.length === 1 && ending.length === 1) return yield* this.#removeSlice(ending[0]!, send);
+    if (ordered.length === 1) for (const group of this.#groupsOf(ordered[0]!)) yield send(group);
+    else if (this.#state.hasRecordsOnDisk || this.#large.hasSets)
+      for (const groups of this.#byKey(ordered)) yield* this.#sendMerged(groups, send);
+    else for (const totals of this.#mergeInMemory(ordered)) yield send(totals);
+    for (const slice of ending) yield* this.#removeSlice(slice, () => {});
   }
 
-  #removeSlice(end: number): void {
-    for (const group of this.#slices.get(end)?.values() ?? []) this.#state.remove(group);
+  *#groupsOf(slice: number): Iterable<SliceGroup> {
+    yield* this.#state.onDisk(slice, this.#make);
+    yield* this.#slices.get(slice)!.values();
+  }
+
+  *#removeSlice(end: number, onGroup: (group: SliceGroup) => void): Work {
+    for (const group of this.#groupsOf(end)) {
+      this.#state.remove(group);
+      yield onGroup(group);
+      const work = this.#large.release(group.accumulators);
+      if (work !== null) yield* work;
+    }
     this.#slices.delete(end);
   }
 
-  /**
-   * Combines the groups of several slices. A slice is a part of a window. The slices themselves do not change, because later windows contain some of them too.
-   */
-  #merge(slices: readonly number[]): ReadonlyMap<RowKey, Pick<SliceGroup, "groupBy" | "accumulators" | "count">> {
-    if (slices.length === 1) return this.#slices.get(slices[0]!)!;
+  /** For each key, returns its groups in these slices, in the order of the slices. */
+  *#byKey(slices: readonly number[]): Iterable<SliceGroup[]> {
+    const inMemory = new Map<RowKey, SliceGroup[]>();
+    for (const slice of slices)
+      for (const [key, group] of this.#slices.get(slice)!)
+        if (inMemory.get(key)?.push(group) === undefined) inMemory.set(key, [group]);
+    const keyOf = ({ groupBy }: SliceGroup): RowKey => this.#keyOfGroup(groupBy);
+    for (const [key, onDisk] of adjacentByKey(this.#state.eachOnDisk(slices, this.#make), keyOf)) {
+      yield [...onDisk, ...(inMemory.get(key) ?? [])].sort((one, other) => one.slice - other.slice);
+      inMemory.delete(key);
+    }
+    yield* inMemory.values();
+  }
+
+  /** The groups themselves do not change, because later windows contain some of their slices too. */
+  *#sendMerged(groups: readonly SliceGroup[], send: (totals: Totals) => void): Work {
+    const { groupBy } = groups[0]!;
+    if (groups.length === 1) return yield send(groups[0]!);
+    const accumulators = this.#options.aggregates.create();
+    for (const group of groups) yield* this.#large.merge(accumulators, group.accumulators, this.#keyOfGroup(groupBy));
+    yield send({ groupBy, accumulators, count: sum(groups, ({ count }) => count) });
+    yield* this.#large.release(accumulators) ?? [];
+  }
+
+  /** Like `#byKey` and `#sendMerged` together, without a list and a generator for each key. */
+  #mergeInMemory(slices: readonly number[]): Iterable<Totals> {
     const { aggregates } = this.#options;
     const merged = new Map<RowKey, { groupBy: Row; accumulators: Accumulators; count: number; isOwn: boolean }>();
     for (const slice of slices)
@@ -216,33 +260,46 @@ export class WindowAggregate extends SingleInput {
         aggregates.merge(known.accumulators, accumulators);
         known.count += count;
       }
-    return merged;
+    return merged.values();
   }
 
   /**
-   * Merges several slices into the first of them. A slice is a stretch of time from which windows are made. Only for CUMULATE: there, every later window with
-   * the same start contains all these slices, so none of them is needed separately any more.
+   * Merges a slice into the first one of its window. Only for CUMULATE: there, every later window with the same start contains both slices, so they are not
+   * needed separately any more.
    */
-  #fold([first, ...rest]: readonly number[]): Slice {
-    const { aggregates } = this.#options;
-    const whole = this.#slices.get(first!)!;
-    for (const end of rest) {
-      for (const [key, group] of this.#slices.get(end)!) {
-        const known = whole.get(key);
-        if (known === undefined) {
-          group.slice = first!;
-          whole.set(key, group);
-          this.#state.change(group);
-        } else {
-          aggregates.merge(known.accumulators, group.accumulators);
-          known.count += group.count;
-          this.#state.change(known);
-          this.#state.remove(group);
-        }
+  *#fold(end: number, first: number): Work {
+    const whole = this.#slices.get(first)!;
+    for (const group of this.#groupsOf(end)) {
+      const key = this.#keyOfGroup(group.groupBy);
+      const known = whole.get(key) ?? this.#state.memberOnDisk(first, key, this.#make);
+      if (known === undefined) {
+        if (!this.#state.isOnDisk(group)) whole.set(key, group);
+        this.#state.move(group, () => {
+          group.slice = first;
+        });
+      } else {
+        yield* this.#large.merge(known.accumulators, group.accumulators, key);
+        known.count += group.count;
+        this.#state.change(known);
+        this.#state.remove(group);
+        yield* this.#large.release(group.accumulators) ?? [];
       }
-      this.#slices.delete(end);
-      for (const open of this.#open.values()) open.slices.delete(end);
+      yield;
     }
-    return whole;
+    this.#slices.delete(end);
+    for (const open of this.#open.values()) open.slices.delete(end);
   }
+}
+
+function* adjacentByKey<Item>(items: Iterable<Item>, keyOf: (item: Item) => RowKey): Iterable<[RowKey, Item[]]> {
+  let run: [RowKey, Item[]] | null = null;
+  for (const item of items) {
+    const key = keyOf(item);
+    if (run !== null && areKeysEqual(run[0], key)) run[1].push(item);
+    else {
+      if (run !== null) yield run;
+      run = [key, [item]];
+    }
+  }
+  if (run !== null) yield run;
 }

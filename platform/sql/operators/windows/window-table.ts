@@ -1,10 +1,13 @@
 // The table functions TUMBLE, HOP, CUMULATE and SESSION. They add three columns to each row: the start of its window, the end, and `window_time`, which is the
 // last millisecond of the window.
+
+import { holdsNoRecord, type Work } from "../base/backlog.ts";
 import { keyOfColumns, type RowKey } from "../base/keys.ts";
 import type { Row, RowFunction, RowKind } from "../base/row.ts";
 import { SingleInput } from "../base/row-operator.ts";
 import { TimeQueue } from "../base/time-queue.ts";
-import { StateRecord, StateTable } from "../state/state-table.ts";
+import { byArrival, RowsByTime } from "../state/rows-by-time.ts";
+import { StateRecord } from "../state/state-table.ts";
 import type { FixedWindow, FixedWindows, WindowZone } from "./windows.ts";
 
 interface WindowTableOptions {
@@ -28,10 +31,13 @@ export class AssignWindows extends SingleInput {
   }
 
   override onRow(kind: RowKind, row: Row): void {
+    if (this.backlog.isPaused) return this.holdRow(kind, row);
     const { timeOf, windows, zone } = this.#options;
     const time = timeOf(row);
     if (time === null) return this.drop("nullTime");
-    for (const window of windows.windowsOf(zone.toLocal(time))) this.output.onRow(kind, withWindow(row, window, zone));
+    const own = windows.windowsOf(zone.toLocal(time));
+    for (const window of own) this.output.onRow(kind, withWindow(row, window, zone));
+    if (own.length > 1) this.backlog.spend(own.length - 1);
   }
 }
 
@@ -48,99 +54,79 @@ class SessionRow extends StateRecord {
   }
 }
 
-interface Session {
-  start: number;
-  end: number;
-  rows: SessionRow[];
-  isOpen: boolean;
-}
-
 /** SESSION: the bounds of a session are known only when it has ended, so its rows wait until then. */
 export class AssignSessions extends SingleInput {
   readonly #options: WindowTableOptions & { readonly gapMs: number; readonly partitionBy: readonly number[] };
   readonly #keyOf: RowFunction<RowKey>;
-  readonly #sessions = new Map<RowKey, Session[]>();
-  readonly #due = new TimeQueue<{ readonly key: RowKey; readonly session: Session }>();
-  readonly #state: StateTable<SessionRow>;
+  readonly #rows: RowsByTime<SessionRow>;
+  /** Each session has at least one timer, with its key and the time of one of its rows. */
+  readonly #due: TimeQueue<readonly [key: RowKey, time: number]>;
 
   constructor(options: WindowTableOptions & { readonly gapMs: number; readonly partitionBy: readonly number[] }) {
     super();
     this.#options = options;
     this.#keyOf = keyOfColumns(options.partitionBy);
-    this.#state = new StateTable<SessionRow>(this, {
-      ttlMs: 0,
-      all: () => [...this.#sessions.values()].flat().flatMap(({ rows }) => rows),
+    this.#rows = RowsByTime.open<SessionRow>(this, {
       save: ({ kind, row, time }) => [kind, row, time],
-      keyOf: ([, row]) => this.#keyOf(row as Row),
-      load: ([kind, row, time]) => {
-        const waiting = new SessionRow(kind as RowKind, row as Row, time as number);
-        this.#put(waiting, this.#touching(waiting));
-        return waiting;
-      },
+      make: ([kind, row, time]) => new SessionRow(kind as RowKind, row as Row, time as number),
+      keyOf: ({ row }) => this.#keyOf(row),
+      onRestored: ({ row, time }) => this.#watch(this.#keyOf(row), time),
     });
+    this.#due = new TimeQueue({ evictedWith: this.#rows.table.heaps });
   }
 
   override onRow(kind: RowKind, row: Row): void {
-    const { gapMs, timeOf, zone } = this.#options;
-    const time = timeOf(row);
-    if (time === null) return this.drop("nullTime");
-    const waiting = new SessionRow(kind, row, zone.toLocal(time));
-    const touched = this.#touching(waiting);
-    if (this.noteLate(touched.length === 0 && zone.closesAt(waiting.time + gapMs) <= this.watermark))
+    if (this.backlog.isPaused) return this.holdRow(kind, row);
+    const { timeOf, zone } = this.#options;
+    const utcTime = timeOf(row);
+    if (utcTime === null) return this.drop("nullTime");
+    const key = this.#keyOf(row);
+    const time = zone.toLocal(utcTime);
+    if (this.noteLate(this.#closesAt(time) <= this.watermark && !this.#touchesSession(key, time)))
       return this.drop("late");
-    this.#put(waiting, touched);
-    this.#state.add(waiting);
+    this.#watch(key, time);
+    this.#rows.add(key, new SessionRow(kind, row, time));
   }
 
   protected override advance(time: number): void {
-    for (const { time: dueAt, what } of this.#due.takeUntil(time)) {
-      if (!what.session.isOpen) continue;
-      const closesAt = this.#options.zone.closesAt(what.session.end);
-      // More rows have come since the session was added to the queue, so it ends later.
-      if (closesAt > dueAt) this.#due.add(closesAt, what);
-      else this.#send(what.key, what.session);
-    }
-    super.advance(time);
+    if (this.#due.isDue(time)) this.release(this.#closeUntil(time), time);
+    else super.advance(time);
   }
 
-  #touching({ row, time }: SessionRow): Session[] {
-    const end = time + this.#options.gapMs;
-    return (this.#sessions.get(this.#keyOf(row)) ?? []).filter(
-      (session) => session.start <= end && session.end >= time,
-    );
+  #touchesSession(key: RowKey, time: number): boolean {
+    const { gapMs } = this.#options;
+    const next = this.#rows.first(key, time - gapMs);
+    return next !== undefined && next.time <= time + gapMs;
   }
 
-  /** Adds a row to a session. `touched` are the sessions that are close enough to the row; if there are several, they become one. */
-  #put(waiting: SessionRow, touched: readonly Session[]): void {
-    const end = waiting.time + this.#options.gapMs;
-    const [only] = touched;
-    if (only !== undefined && touched.length === 1) {
-      only.start = Math.min(only.start, waiting.time);
-      only.end = Math.max(only.end, end);
-      only.rows.push(waiting);
-      return;
-    }
-    const session: Session = {
-      start: Math.min(waiting.time, ...touched.map(({ start }) => start)),
-      end: Math.max(end, ...touched.map((each) => each.end)),
-      rows: [...touched.flatMap(({ rows }) => rows), waiting],
-      isOpen: true,
-    };
-    for (const old of touched) old.isOpen = false;
-    const key = this.#keyOf(waiting.row);
-    const others = (this.#sessions.get(key) ?? []).filter(({ isOpen }) => isOpen);
-    this.#sessions.set(key, [...others, session]);
-    this.#due.add(this.#options.zone.closesAt(session.end), { key, session });
+  /** The watermark that closes a session whose last row has this time. */
+  #closesAt(time: number): number {
+    return this.#options.zone.closesAt(time + this.#options.gapMs);
   }
 
-  #send(key: RowKey, session: Session): void {
-    session.isOpen = false;
-    const others = this.#sessions.get(key)!.filter(({ isOpen }) => isOpen);
-    if (others.length === 0) this.#sessions.delete(key);
-    else this.#sessions.set(key, others);
-    for (const waiting of session.rows) {
-      this.#state.remove(waiting);
-      this.output.onRow(waiting.kind, withWindow(waiting.row, session, this.#options.zone));
+  /** Sets a timer for a new row, unless its session is known to have one. */
+  #watch(key: RowKey, time: number): void {
+    const { gapMs } = this.#options;
+    if (!this.#rows.hasInMemory(key, time - gapMs, time + gapMs)) this.#due.add(this.#closesAt(time), [key, time]);
+  }
+
+  *#closeUntil(watermark: number): Work {
+    const { gapMs, zone } = this.#options;
+    for (const { time: dueAt, what } of this.#due.takeUntil(watermark)) {
+      const [key, known] = what;
+      const last = this.#rows.lastUntil(key, known + gapMs)?.time;
+      // Another timer of the same session has closed it.
+      if (last === undefined || last < known) continue;
+      if (last > known) this.#due.add(Math.max(this.#closesAt(last), dueAt), [key, last]);
+      else {
+        // The key's earlier sessions are closed already.
+        const session = { start: this.#rows.first(key)!.time, end: last + gapMs };
+        for (const waiting of byArrival(this.#rows.until(key, last))) {
+          this.#rows.remove(key, waiting);
+          yield this.output.onRow(waiting.kind, withWindow(waiting.row, session, zone));
+        }
+      }
+      yield holdsNoRecord;
     }
   }
 }

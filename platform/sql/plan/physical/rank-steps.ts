@@ -4,12 +4,13 @@ import { SqlError } from "../../errors.ts";
 import type { TypedExpression } from "../../expressions/index.ts";
 import {
   ArrivalSort,
+  BatchSort,
   KeepFirstArrival,
   KeepFirstByTime,
   KeepLast,
   Limit,
   type RowOperator,
-  Sort,
+  TimeSort,
   TopN,
   WindowRank,
 } from "../../operators/index.ts";
@@ -202,7 +203,7 @@ export function planSort(node: SortNode, planner: Planner): PhysicalNode {
   if (time === "processing") return sortByArrival(orderBy, input);
   return physicalNode({
     ...named("TemporalSort", orderBy, input),
-    create: () => new Sort(rowOrder(orderBy, input.columns), timeMsOf(input.columns, first!.index)),
+    create: () => new TimeSort(rowOrder(orderBy, input.columns), timeMsOf(input.columns, first!.index)),
   });
 }
 
@@ -267,7 +268,7 @@ function batchSort(node: SortNode, input: PhysicalNode): PhysicalNode {
       ? input
       : physicalNode({
           ...named("Sort", orderBy, input),
-          create: () => new Sort(rowOrder(orderBy, input.columns), null, offset + limit),
+          create: () => new BatchSort(rowOrder(orderBy, input.columns), offset + limit),
         });
   return limit === Number.POSITIVE_INFINITY && offset === 0 ? sorted : limited(node, sorted);
 }

@@ -207,7 +207,10 @@ function runPlan(
   // The recorded savepoints are Flink's, which have no watermarks of splits.
   const begin = () => {
     const begun = open(session, create, outputs, checkpoints === undefined ? new Map() : marks);
-    if (checkpoints?.isOnDisk) for (const { backlog } of begun.job.operators!) backlog.all = backlogs;
+    for (const operator of checkpoints?.isOnDisk ? begun.job.operators! : []) {
+      operator.backlog.all = backlogs;
+      operator.inlineCountMax = 1;
+    }
     return begun;
   };
   const backlogs = new Backlogs(1);
@@ -251,7 +254,8 @@ function runPlan(
 function evictAll({ operators }: TestJob, scratch: ScratchStore): void {
   sendHeldBack(operators!);
   for (const { backlog, tables } of operators!)
-    for (const table of tables) if (table.isEvictable && !backlog.isInMiddle) Array.from(table.evict(scratch));
+    for (const table of tables)
+      if (table.isEvictable && (table.isNeverHeld || !backlog.isInMiddle)) Array.from(table.evict(scratch));
 }
 
 /** `marks` has the watermark of each table from the job before. */
