@@ -1,5 +1,5 @@
 // Runs the subtasks of jobs in the calling thread, by any clock. Each message is copied and takes a random time, as between real threads.
-import type { Clock, Random, Timers } from "@blumfeld/core/base";
+import type { Clock, Disk, Random, Timers } from "@blumfeld/core/base";
 import type { Connector } from "@blumfeld/sql/connectors/connector.ts";
 import { Connectors } from "@blumfeld/sql/connectors/connectors.ts";
 import type { SubtaskLink, SubtaskMessage, SubtaskThreads } from "@blumfeld/sql/jobs/subtask-messages.ts";
@@ -13,12 +13,14 @@ export interface SimulatedThreadsOptions {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
+  /** Missing: the subtasks keep all records in memory. */
+  readonly disk?: Disk;
 }
 
 const delayMsMax = 4;
 
 export function simulatedThreads(options: SimulatedThreadsOptions): SubtaskThreads {
-  const { clock, connector, countMax, random, timers } = options;
+  const { clock, connector, countMax, disk, random, timers } = options;
   const open = (program: unknown) => ({
     plan: planOfProgram(program as SubtaskProgram, { now: () => clock.wallMs(), random: () => 0.5 }),
     connectors: new Connectors([connector]),
@@ -41,7 +43,7 @@ export function simulatedThreads(options: SimulatedThreadsOptions): SubtaskThrea
         };
       };
       for (let index = 1; index < count; index++)
-        serveSubtask({ link: linkOf(index), open, forms: valueForms, clock, timers, random });
+        serveSubtask({ link: linkOf(index), open, forms: valueForms, clock, timers, random, disk });
       return {
         ...linkOf(0),
         async end() {

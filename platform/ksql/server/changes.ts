@@ -23,7 +23,7 @@ import { type CommandLog, UnknownOutcome } from "./commands/command-log.ts";
 import type { Cleaner } from "./queries/cleaner.ts";
 import type { ServerParts } from "./queries/parts.ts";
 import type { PersistentQueries } from "./queries/persistent-queries.ts";
-import { queryBudget } from "./users/budgets.ts";
+import { definitionBudget, ownCount, queryBudget } from "./users/budgets.ts";
 import { redeclareSource, undeclaredWarnings } from "./users/declared-tables.ts";
 import { accessesOf } from "./users/permissions.ts";
 import { startOffsetsOf, TopicAppeared, UserCluster } from "./users/user-cluster.ts";
@@ -60,7 +60,9 @@ export class Changes {
   async check(user: User, change: Change, catalog: Catalog): Promise<void> {
     const { context, permissions, serviceId } = this.#parts;
     await permissions.requireChange(user, change, catalog, this.#log.history);
-    const query = change.command?.query;
+    const { query, source, type } = change.command ?? {};
+    if (source !== undefined) await this.#checkBudget(user, "sources", source.name, catalog);
+    if (type !== undefined) await this.#checkBudget(user, "types", type.name, catalog);
     if (query === undefined) return;
     const limit = context.settings.get("ksql.query.persistent.active.limit");
     if (!catalog.queries.has(query.id) && catalog.queries.size >= limit)
@@ -78,6 +80,13 @@ export class Changes {
     await permissions.requireGroup(user, groupId, aclPrefix);
     // The query will run as this user after the request has ended. This rejects if the server cannot arrange that.
     await context.owners.of(user);
+  }
+
+  async #checkBudget(user: User, kind: "sources" | "types", name: string, catalog: Catalog): Promise<void> {
+    if (user.name === null || catalog[kind].has(name)) return;
+    const { context } = this.#parts;
+    const { history } = this.#log;
+    definitionBudget(context, kind).check(await context.rights.of(user), ownCount(user.name, kind, catalog, history));
   }
 
   /**

@@ -90,7 +90,8 @@ export class JobNotices {
   }
 
   onFatalStep({ from, split, to }: Step): Promise<void> {
-    const text = `The gateway has ended twice while this job processed the positions ${Math.max(from, 0)} to ${to} of ${split}. The job is held back so that the others can run, and its results lack all records from there on. Change the job or its functions, or enlarge the heap. Dismissing this notice lets the job continue.`;
+    const records = to > 0 ? `the positions ${Math.max(from, 0)} to ${to}` : "the same records";
+    const text = `The gateway has ended twice while this job processed ${records} of ${split}. The job is held back so that the others can run, and its results lack all records from there on. Change the job or its functions, or enlarge the heap. Dismissing this notice lets the job continue.`;
     return this.raise({ subject: heldBackSubject, kind: "missing", text });
   }
 

@@ -13,6 +13,7 @@ import { rowKinds } from "../operators/index.ts";
 import { SqlEngine } from "../session/engine.ts";
 import type { AbsentJobs } from "./absent-jobs.ts";
 import { JobStore } from "./job-store.ts";
+import { copyOf } from "./test-support/copied-disk.ts";
 
 /** A process whose job sums up its source. The source has one more row of 1 for each run, so the sum counts the runs. */
 function processOn(disk: MemoryDisk, seed: number) {
@@ -64,16 +65,6 @@ function processOn(disk: MemoryDisk, seed: number) {
   const stop = () =>
     settled(engine.openSession(new Map()).execute(`STOP JOB '${(engine.jobs.all()[0] ?? expected.listed()[0])!.id}'`));
   return { apply, lines, running, source, stop, resume: () => settled(engine.continueJobs()) };
-}
-
-function copyOf(disk: MemoryDisk, folder = "jobs", copy = new MemoryDisk()): MemoryDisk {
-  copy.makeDirectory(folder);
-  for (const { isDirectory, name } of disk.listDirectory(folder)) {
-    const path = `${folder}/${name}`;
-    if (isDirectory) copyOf(disk, path, copy);
-    else copy.writeFileAtomic(path, disk.readFile(path));
-  }
-  return copy;
 }
 
 /** The returned list gets a copy of the disk before each later write. */

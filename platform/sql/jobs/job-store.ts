@@ -74,9 +74,8 @@ export class JobStore {
 
   /** Missing: no later process continues the job. */
   openStepMarker(): StepMarker | undefined {
-    const { directory, disk, id, logger, scratch } = this.#options;
-    if (directory === null || scratch === undefined) return undefined;
-    return new StepMarker(disk, `${scratch.directory}/${id}.step`, logger.child({ id }));
+    const { disk, id, logger } = this.#options;
+    return this.isTemporary ? undefined : new StepMarker(disk, `${this.#folder}/step`, logger.child({ id }));
   }
 
   get state(): StateStore {

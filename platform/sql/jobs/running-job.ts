@@ -445,6 +445,7 @@ export class RunningJob {
     this.#phase = "RESTARTING";
     this.#error = new SqlError("run", notices.heldBack);
     while (notices.heldBack !== undefined) await unlessAborted(notices.nextDismissal(), this.#ending.signal);
+    this.#error = null;
   }
 
   /** A job that has gone to another gateway has not failed. It is about to be abandoned. */

@@ -217,9 +217,13 @@ export class SourceFeed implements SourceOutput {
   /** Ends the splits that are still open, and then the source. */
   async endAll(): Promise<void> {
     for (let wait = this.#options.ready(); wait !== null; wait = this.#options.ready()) await wait;
-    for (const split of [...this.#splits.keys()]) this.#end(split);
-    const { budget, plan } = this.#options;
-    withinBudget(budget, () => plan.end());
+    const { budget, plan, stepMarker } = this.#options;
+    const work = (): void => {
+      for (const split of [...this.#splits.keys()]) this.#end(split);
+      withinBudget(budget, () => plan.end());
+    };
+    if (stepMarker === undefined) work();
+    else stepMarker.resume(work);
     this.#hasEnded = true;
   }
 

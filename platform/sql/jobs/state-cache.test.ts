@@ -1,7 +1,8 @@
 // Tests whole jobs whose state is larger than their cache, and whose rows make many rows.
 import { MemoryDisk } from "@blumfeld/host/disk";
-import { systemHeap, systemTimers } from "@blumfeld/host/process";
+import { systemClock, systemHeap, systemRandom, systemTimers } from "@blumfeld/host/process";
 import { MemoryStore } from "@blumfeld/state";
+import { simulatedThreads } from "@blumfeld/testing/support/sql-threads.ts";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { type Connector, type Sink, sinkOnly } from "../connectors/connector.ts";
 import {
@@ -18,6 +19,7 @@ import { SqlEngine } from "../session/engine.ts";
 import { plainEngine } from "../session/test-support/plain-engine.ts";
 import { ScratchFolder } from "./scratch-folder.ts";
 import { StateCache } from "./state-cache.ts";
+import type { SubtaskThreads } from "./subtask-messages.ts";
 
 const numbers = (name: string, count: number): string => `CREATE TABLE ${name} (n INT) WITH ('connector' = 'datagen',
   'rows-per-second' = '100000000', 'fields.n.kind' = 'sequence', 'fields.n.start' = '1', 'fields.n.end' = '${count}')`;
@@ -35,10 +37,16 @@ function useSmallHeap(): void {
   });
 }
 
-async function rowsOf(query: string, disk: MemoryDisk, rowCount = count): Promise<Row[]> {
-  const engine = plainEngine({ disk });
+async function rowsOf(query: string, disk: MemoryDisk, rowCount = count, threads?: SubtaskThreads): Promise<Row[]> {
+  const engine = plainEngine({ disk, ...(threads && { threads }) });
   const runner = engine.openRunner(
-    new Map(Object.entries({ "execution.runtime-mode": "batch", "io.tmp.dirs": "tmp" })),
+    new Map(
+      Object.entries({
+        "execution.runtime-mode": "batch",
+        "io.tmp.dirs": "tmp",
+        "parallelism.default": threads ? "2" : "1",
+      }),
+    ),
   );
   try {
     await runner.execute(numbers("t", rowCount));
@@ -60,6 +68,11 @@ test.each([
   ["SELECT COUNT(v) FROM (SELECT FIRST_VALUE(PARSE_JSON('[1e400]')) AS v FROM t GROUP BY n)", [[count]]],
   ["SELECT COUNT(*), COUNT(b.n) FROM t a LEFT JOIN t b ON a.n = b.n + 100", [[count, count - 100]]],
   ["SELECT COUNT(*) FROM t a WHERE NOT EXISTS (SELECT 1 FROM t b WHERE b.n = 2 * a.n)", [[count / 2]]],
+  ["SELECT COUNT(DISTINCT MOD(n, 5000)), APPROX_COUNT_DISTINCT(CAST(n AS DOUBLE)) FROM t", [[5000, count]]],
+  [
+    "SELECT SUM(r), COUNT(l) FROM (SELECT RANK() OVER w AS r, LAG(n) OVER w AS l FROM t WINDOW w AS (PARTITION BY MOD(n, 2) ORDER BY n))",
+    [[3000 * 3001, count - 2]],
+  ],
   [
     "SELECT n FROM t ORDER BY MOD(n, 7)",
     upTo(count)
@@ -73,6 +86,18 @@ test.each([
   expect(await rowsOf(query, disk)).toEqual(rows);
   expect(opened).toHaveBeenCalled();
   expect(disk.listDirectory("tmp")).toEqual([]);
+});
+
+test("each subtask evicts its share of the state", async () => {
+  useSmallHeap();
+  using opened = vi.spyOn(ScratchFolder.prototype, "open");
+  const disk = new MemoryDisk();
+  const system = { clock: systemClock, timers: systemTimers, random: systemRandom, disk };
+  const connector: Connector = { name: "none", abilities: () => sinkOnly([rowKinds.insert]) };
+  const threads = simulatedThreads({ ...system, countMax: 2, connector });
+  const query = "SELECT COUNT(*), SUM(c) FROM (SELECT MOD(n, 5000), COUNT(*) AS c FROM t GROUP BY MOD(n, 5000))";
+  expect(await rowsOf(query, disk, count, threads)).toEqual([[5000, count]]);
+  expect([new Set(opened.mock.contexts).size, disk.listDirectory("tmp")]).toEqual([2, []]);
 });
 
 test("a query does not take the last room on the disk, and its error says so", async () => {

@@ -1,12 +1,11 @@
 // Notes in a file which records a job is processing, so that the next process can tell whether the job has ended this
 // one. The file is never synced: it only has to outlast the process, and not the machine.
-import { dirname } from "node:path";
 import { type Disk, DiskError, type DiskFile, type Logger } from "@blumfeld/core/base";
 
 /** A piece of work that cannot be interrupted. */
 export interface Step {
   readonly split: string;
-  /** The split's positions before and after the records. */
+  /** The split's positions before and after the records. Below 0 if the split has none. */
   readonly from: number;
   readonly to: number;
   /** How often operators had paused since they got these records. */
@@ -18,8 +17,14 @@ const resting = Buffer.from("0");
 /** With several inputs, a job may reach the same state by different records. */
 const fatalStepsMax = 4;
 
-const areSame = (one: Step, other: Step): boolean =>
-  one.split === other.split && one.pauseCount === other.pauseCount && one.from < other.to && other.from < one.to;
+/** A heap fills up at about the same step each time, but not exactly. */
+const pauseCountTolerance = 0.1;
+
+function areSame(one: Step, other: Step): boolean {
+  const tolerance = Math.ceil(pauseCountTolerance * Math.min(one.pauseCount, other.pauseCount));
+  const overlap = one.split === other.split && one.from < other.to && other.from < one.to;
+  return overlap && Math.abs(one.pauseCount - other.pauseCount) <= tolerance;
+}
 
 export class StepMarker {
   readonly #disk: Disk;
@@ -30,6 +35,7 @@ export class StepMarker {
   #last: Step | null = null;
   #file: DiskFile | null = null;
   #hasFailed = false;
+  #stepCount = 0;
 
   constructor(disk: Disk, path: string, logger: Logger) {
     this.#disk = disk;
@@ -46,7 +52,10 @@ export class StepMarker {
 
   /** Runs the work for some records of a split. */
   run(split: string, from: number, to: number, work: () => void): void {
-    this.#run({ split, from, to, pauseCount: 0 }, work);
+    this.#stepCount++;
+    // The positions of some sources stand still. Runs from the same checkpoint then have the same numbers of steps.
+    const range = to > from ? { from, to } : { from: -this.#stepCount - 1, to: -this.#stepCount };
+    this.#run({ split, ...range, pauseCount: 0 }, work);
   }
 
   /** Runs work that is left over from the last records. */
@@ -78,7 +87,6 @@ export class StepMarker {
   #write(chunks: readonly Buffer[]): void {
     if (this.#hasFailed) return;
     this.#guarded(() => {
-      if (this.#file === null) this.#disk.makeDirectory(dirname(this.#path));
       this.#file ??= this.#disk.open(this.#path, "append");
       this.#file.write(chunks, 0);
     });

@@ -32,7 +32,7 @@ export interface SubtaskThreadOptions {
   readonly timers: Timers;
   readonly random: Random;
   /** Missing: all records stay in memory. */
-  readonly disk?: Disk;
+  readonly disk?: Disk | undefined;
 }
 
 /** How often a subtask reports its figures. It also reports them at each checkpoint. */

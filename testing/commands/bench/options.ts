@@ -46,6 +46,7 @@ export const usage = `npm run check -- bench [MEASURE…] [options]
                     console: the web console in a browser (Chromium has to be on the PATH), beside 10,000 topics,
                     sql: the queries of the nexmark benchmark on a topic, and the wait for a first row; one by name too: sql-q4, sql-first-row,
                     sql-state: a job with more state than memory; sql-checkpoint: the memory and the pauses of a large checkpoint,
+                    sizes: large tables with a heap of 256 MB; one by name too: sizes-table, sizes-hop, sizes-lake, sizes-queue,
                     live-table: reading a table by its name, after few and after many updates,
                     state: the state store on disk by itself, with ten million keys; state-large: with a hundred million,
                     streams: applications of Kafka Streams' API; one by name too: streams-filter, streams-count, streams-windows, streams-join,

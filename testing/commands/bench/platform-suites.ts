@@ -22,6 +22,7 @@ import { measureRepartition, repartitionFigures } from "./repartition-measure.ts
 import { measureRest, restFigures } from "./rest/rest-measures.ts";
 import { measureRights, rightsFigures } from "./rights-measures.ts";
 import { ownRows } from "./rounds.ts";
+import { sizesSuite } from "./sizes/sizes-suite.ts";
 import { measureSqlCheckpoint, sqlCheckpointFigures } from "./sql/checkpoint-measure.ts";
 import { liveTableFigures, measureLiveTable } from "./sql/live-table-measure.ts";
 import { sqlNames, sqlRows } from "./sql/sql-measures.ts";
@@ -73,6 +74,7 @@ export function platformSuites(options: Options): Suite[] {
     bucketSuite(options),
     standbySuite(options),
     queueSuite(options),
+    sizesSuite(options),
     historySuite(rounds),
     fixturesSuite(rounds),
     ownSuite("consumer-memory", consumerMemoryFigures, rounds, measureConsumerMemory),

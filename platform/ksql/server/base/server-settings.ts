@@ -117,6 +117,11 @@ export const serverSettings = defineServiceSettings({
     int(200, low, atLeast(0)),
     "The most persistent queries of one user. Administrators have no budget.",
   ),
+  "blumfeld.budget.sources": setting(int(5_000, low, atLeast(0)), "The most streams and tables of one user."),
+  "blumfeld.budget.types": setting(
+    int(250, low, atLeast(0)),
+    "The most custom types of one user. All users together may have 1,000.",
+  ),
   "blumfeld.budget.push.queries": setting(
     int(50, low, atLeast(0)),
     "The most push queries and PRINTs of one user on this server.",

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
-import { queryBudget } from "./budgets.ts";
+import { History } from "../commands/history.ts";
+import { definitionBudget, ownCount, queryBudget } from "./budgets.ts";
 
 const ana = { name: "ana", isAdministrator: false };
 
@@ -25,4 +26,16 @@ test.each([
   expect(exceed({})).toThrow("each user 50.");
   expect(exceed({ [limit]: 10 })).toThrow("each user 5.");
   expect(exceed({ [limit]: 10, [`blumfeld.budget.${kind}.queries`]: 9 })).toThrow("each user 9.");
+});
+
+test("a user's types count for that user alone, also those of a request that is not stored yet", () => {
+  const create = (name: string) => ({ statement: "", type: { name, type: "INT" } });
+  const history = new History();
+  for (const [name, owner] of Object.entries({ A: "ana", B: "ben", C: "ben" })) {
+    history.catalog = history.catalog.with(create(name));
+    history.typeOwners.set(name, owner);
+  }
+  const count = ownCount("ana", "types", history.catalog.with(create("D")), history);
+  const budget = definitionBudget(serverWith({ "blumfeld.budget.types": 2 }), "types");
+  expect(() => budget.check(ana, count)).toThrow("User:ana has 2 types, and blumfeld.budget.types allows each user 2");
 });

@@ -2,7 +2,9 @@
 
 import { shareOf } from "@blumfeld/core/base";
 import { Budget } from "@blumfeld/service";
+import type { Catalog } from "../../catalog/catalog.ts";
 import type { Context } from "../base/server-settings.ts";
+import type { History } from "../commands/history.ts";
 
 const budgets = {
   persistent: ["blumfeld.budget.persistent.queries", "persistent queries", "Terminate one"],
@@ -22,4 +24,21 @@ export function queryBudget({ settings }: Pick<Context, "settings">, kind: keyof
   const share = shareOf(settings.get(serverLimits[kind]));
   const countMax = settings.isGiven(setting) ? settings.get(setting) : Math.min(settings.get(setting), share);
   return new Budget({ setting, what, nextStep, countMax });
+}
+
+const definitions = {
+  sources: ["blumfeld.budget.sources", "streams and tables"],
+  types: ["blumfeld.budget.types", "types"],
+} as const;
+
+export function definitionBudget({ settings }: Pick<Context, "settings">, kind: keyof typeof definitions): Budget {
+  const [setting, what] = definitions[kind];
+  return new Budget({ setting, what, nextStep: "Drop one", countMax: settings.get(setting) });
+}
+
+/** What the catalog has beyond the history comes from the earlier statements of the user's present request. */
+export function ownCount(user: string, kind: keyof typeof definitions, catalog: Catalog, history: History): number {
+  const owners = kind === "sources" ? history.sourceOwners : history.typeOwners;
+  const isOwn = (name: string): boolean => !history.catalog[kind].has(name) || owners.get(name) === user;
+  return [...catalog[kind].keys()].filter(isOwn).length;
 }

@@ -23,7 +23,7 @@ interface CountedPartOptions {
   readonly toLarge: (value: Value) => Value;
   readonly keyOf: (large: Value) => ReturnType<LargeValues["keyOf"]>;
   readonly isBefore?: (one: Value, other: Value) => boolean;
-  readonly merge: (parts: Parts, large: Value, count: number) => void;
+  readonly merge?: (parts: Parts, large: Value, count: number) => void;
 }
 
 export function countedPart({ toLarge, type, ...options }: CountedPartOptions): LargeValues {

@@ -7,6 +7,9 @@ import type { Row, Value } from "../../values/value.ts";
 import { countedPart, countsOf, largePartOf } from "./counted-part.ts";
 import { inPlace } from "./definition.ts";
 
+/** The functions whose results do not depend on the order of their values, apart from rounding. */
+const ignoreOrder = /^(COUNT|SUM|AVG|MIN|MAX)$/;
+
 /** Wraps an aggregate function so that it gets equal arguments only once. `types` are the types of its arguments. */
 export function distinctOnly(inner: AggregateFunction, types: readonly SqlType[]): AggregateFunction {
   const argsType = { ...rowType(types.map((type, index) => ({ name: `f${index}`, type }))), nullable: false };
@@ -41,7 +44,9 @@ export function distinctOnly(inner: AggregateFunction, types: readonly SqlType[]
       type: argsType,
       toLarge,
       keyOf: keyOf(isSingle ? types[0]! : argsType),
-      merge: (parts, large, count) => addTimes(parts, isSingle ? [large] : (large as Row), count),
+      ...(ignoreOrder.test(inner.name) && {
+        merge: (parts, large, count) => addTimes(parts, isSingle ? [large] : (large as Row), count),
+      }),
     }),
     result: ([result]) => inner.result(result!),
   });

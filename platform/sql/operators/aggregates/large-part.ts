@@ -26,6 +26,6 @@ export interface LargeValues {
     accumulator: unknown,
     part: LargePart,
   ): readonly [accumulator: unknown, values: Iterable<readonly [value: unknown, count: number]>];
-  /** Merges one value of a set into an accumulator. Only sets have this. */
+  /** Merges one value of a set into an accumulator. Missing: the result depends on the order, which a set forgets. */
   merge?(accumulator: unknown, value: unknown, count: number): void;
 }

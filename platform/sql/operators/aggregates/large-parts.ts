@@ -1,4 +1,5 @@
 // Keeps the record of a group small. When an accumulator has collected many values, they move into records of their own.
+import { sum } from "@blumfeld/core/base";
 import { finish, type Work } from "../base/backlog.ts";
 import type { RowKey } from "../base/keys.ts";
 import type { RowOperator } from "../base/row-operator.ts";
@@ -57,12 +58,12 @@ export class LargeParts {
   readonly #sets: CountedSets | undefined;
   readonly #lists: RankedLists | undefined;
 
-  /** `merges`: whether the operator merges accumulators, which is not possible for those with a long list. */
+  /** `merges`: whether the operator merges accumulators, which is not possible with a large part if the order of the values matters. */
   constructor(owner: RowOperator, aggregates: Aggregates, { merges }: { readonly merges: boolean }) {
     this.#owner = owner;
     this.#aggregates = aggregates;
     this.#values = aggregates.calls.map(({ aggregation: { large } }) =>
-      merges && large?.kind !== "set" ? undefined : large,
+      merges && large?.merge === undefined ? undefined : large,
     );
     this.#calls = this.#values.flatMap((values, call) => (values === undefined ? [] : [call]));
     if (this.#calls.length === 0) return;
@@ -73,6 +74,11 @@ export class LargeParts {
   /** Whether any accumulator has a large set. */
   get hasSets(): boolean {
     return this.#sets?.isEmpty === false;
+  }
+
+  /** How many values the large parts of a group have. */
+  sizeOf(accumulators: Accumulators): number {
+    return sum(this.#calls, (call) => (partOf(accumulators[call]) as LargePart | null)?.size ?? 0);
   }
 
   /** Call this for accumulators that were decoded. */

@@ -6,15 +6,14 @@ import type { TableHeaps } from "./spilling-heap.ts";
 
 /** The timers of several lanes, such as the sides of a join, fire in one order. */
 export class KeyTimers {
-  readonly #heaps: TableHeaps;
   readonly #queue: TimeQueue<readonly [key: RowKey, lane: number]>;
   /** For each lane, the times of the timers that were set since the last eviction. */
   readonly #times: readonly Map<RowKey, number>[];
 
   constructor(evictedWith: TableHeaps, laneCount = 1) {
-    this.#heaps = evictedWith;
     this.#queue = new TimeQueue({ evictedWith });
     this.#times = Array.from({ length: laneCount }, () => new Map());
+    evictedWith.hints.push(...this.#times);
   }
 
   has(key: RowKey, lane = 0): boolean {
@@ -26,7 +25,6 @@ export class KeyTimers {
     const times = this.#times[lane]!;
     const known = times.get(key);
     if (known !== undefined && known <= time) return;
-    if (times.size === 0) this.#heaps.filled.add(this);
     times.set(key, time);
     this.#queue.add(time, [key, lane]);
   }
@@ -36,17 +34,11 @@ export class KeyTimers {
   }
 
   /** The caller may set timers during the loop. */
-  *takeUntil(time: number): Iterable<readonly [key: RowKey, lane: number]> {
+  *takeUntil(time: number): Iterable<readonly [key: RowKey, lane: number, time: number]> {
     for (const { time: dueAt, what } of this.#queue.takeUntil(time)) {
-      const times = this.#times[what[1]]!;
-      if (times.get(what[0]) === dueAt) times.delete(what[0]);
-      yield what;
+      const [key, lane] = what;
+      if (this.#times[lane]!.get(key) === dueAt) this.#times[lane]!.delete(key);
+      yield [key, lane, dueAt];
     }
-  }
-
-  evict(): Iterable<void> {
-    for (const times of this.#times) times.clear();
-    this.#heaps.filled.delete(this);
-    return [];
   }
 }

@@ -2,6 +2,7 @@
 // records: in sorted blocks, of which only the first entries stay. A block comes back when its first entry is next.
 // Checkpoints do not have it, so its owner fills it again when the records are restored.
 import { BinaryHeap } from "@blumfeld/core/base";
+import type { RowKey } from "../base/keys.ts";
 import type { ScratchStore } from "./scratch-store.ts";
 
 /** The heaps of one state table. */
@@ -10,8 +11,11 @@ export class TableHeaps {
   bytes = 0;
   /** Those that have had entries in memory since the last eviction. */
   readonly filled = new Set<{ evict(scratch: ScratchStore): Iterable<void> }>();
+  /** What the operator remembers for keys only until the next eviction. */
+  readonly hints: Map<RowKey, unknown>[] = [];
 
   *evict(scratch: ScratchStore): Generator<void, void> {
+    for (const hints of this.hints) hints.clear();
     for (const heap of this.filled) yield* heap.evict(scratch);
   }
 }

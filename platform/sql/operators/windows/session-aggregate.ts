@@ -54,8 +54,8 @@ export class SessionAggregate extends SingleInput {
   readonly #keyOfGroup: RowFunction<RowKey>;
   /** The sessions that have not ended yet, by the columns of GROUP BY. */
   readonly #sessions: RowsByTime<Session>;
-  /** Each timer has the key of a session, and a time within it. */
-  readonly #due: TimeQueue<readonly [key: RowKey, time: number]>;
+  /** Each timer has the key of a session, a time within it, and its id. */
+  readonly #due: TimeQueue<readonly [key: RowKey, time: number, id: number]>;
   readonly #large: LargeParts;
 
   constructor(options: SessionAggregateOptions) {
@@ -67,7 +67,7 @@ export class SessionAggregate extends SingleInput {
       save: ({ accumulators, count, end, groupBy, start }) => [groupBy, start, end, accumulators, count],
       make: (values) => new Session(...(values as ConstructorParameters<typeof Session>)),
       keyOf: ({ groupBy }) => this.#keyOfGroup(groupBy),
-      onRestored: ({ end, groupBy }) => this.#closeLater(this.#keyOfGroup(groupBy), end),
+      onRestored: (session) => this.#closeLater(this.#keyOfGroup(session.groupBy), session),
     });
     this.#due = new TimeQueue({ evictedWith: this.#sessions.table.heaps });
     this.#large = new LargeParts(this, options.aggregates, { merges: true });
@@ -81,7 +81,11 @@ export class SessionAggregate extends SingleInput {
     const start = zone.toLocal(time);
     const end = start + gapMs;
     const key = this.#keyOf(row);
-    let session = this.#joinTouched(key, start, end);
+    const found = this.#touching(key, start, end);
+    // A session is at least as long as the gap, so a row cannot touch a third one.
+    const next = found !== undefined && found.end < end ? this.#touching(key, found.end + 1, end) : undefined;
+    if (next !== undefined) return this.backlog.run(this.#join(key, found!, next, () => this.onRow(kind, row)));
+    let session = found && this.#extended(key, found, start, end);
     // A row that the watermark has already passed still counts if it belongs to a session that has not ended.
     if (this.noteLate(session === undefined && zone.closesAt(end) <= this.watermark)) return this.drop("late");
     if (session === undefined) {
@@ -93,7 +97,7 @@ export class SessionAggregate extends SingleInput {
         0,
       );
       this.#sessions.add(key, session);
-      this.#closeLater(key, end);
+      this.#closeLater(key, session);
     }
     if (isRemoval(kind)) {
       aggregates.retract(session.accumulators, row);
@@ -113,11 +117,12 @@ export class SessionAggregate extends SingleInput {
 
   *#closeUntil(time: number): Work {
     for (const { time: dueAt, what } of this.#due.takeUntil(time)) {
-      const [key, within] = what;
+      const [key, within, id] = what;
       const session = this.#touching(key, within, within);
-      if (session === undefined) continue;
+      // The session has become part of another one.
+      if (session?.id !== id) continue;
       // More rows have come since the timer was set, so the session ends later.
-      if (this.#options.zone.closesAt(session.end) > dueAt) this.#closeLater(key, session.end);
+      if (this.#options.zone.closesAt(session.end) > dueAt) this.#closeLater(key, session);
       else {
         this.#sessions.remove(key, session);
         this.#send(session);
@@ -128,8 +133,8 @@ export class SessionAggregate extends SingleInput {
     }
   }
 
-  #closeLater(key: RowKey, end: number): void {
-    this.#due.add(this.#options.zone.closesAt(end), [key, end]);
+  #closeLater(key: RowKey, { end, id }: Session): void {
+    this.#due.add(this.#options.zone.closesAt(end), [key, end, id]);
   }
 
   /** The first session that has any of these times. */
@@ -140,24 +145,26 @@ export class SessionAggregate extends SingleInput {
     return session;
   }
 
-  /** Extends the session that a row touches. If the row closes the gap between two, they become one. */
-  #joinTouched(key: RowKey, start: number, end: number): Session | undefined {
-    const found = this.#touching(key, start, end);
-    if (found === undefined) return undefined;
-    // A session is at least as long as the gap, so a row cannot touch a third one.
-    const next = found.end < end ? this.#touching(key, found.end + 1, end) : undefined;
-    const [older, other] = next !== undefined && next.id < found.id ? [next, found] : [found, next];
-    const session = this.#sessions.loaded(key, older);
-    if (session !== older) this.#large.attach(session.accumulators, () => key);
-    if (other !== undefined) {
-      this.#sessions.remove(key, other);
-      finish(this.#large.merge(session.accumulators, other.accumulators, key));
-      finish(this.#large.release(other.accumulators));
-      session.count += other.count;
-    }
-    session.start = Math.min(found.start, start);
-    session.end = Math.max((next ?? found).end, end);
+  #extended(key: RowKey, found: Session, start: number, end: number): Session {
+    const session = this.#sessions.loaded(key, found);
+    if (session !== found) this.#large.attach(session.accumulators, () => key);
+    session.start = Math.min(session.start, start);
+    session.end = Math.max(session.end, end);
     return session;
+  }
+
+  /** Merges two sessions, because a new row lies between them and closes the gap. `addRow` is called afterwards. */
+  *#join(key: RowKey, one: Session, next: Session, addRow: () => void): Work {
+    const [older, younger] = one.id < next.id ? [one, next] : [next, one];
+    // Merging takes as long as the large sets of the session that is given up.
+    const keepsYounger = this.#large.sizeOf(younger.accumulators) > this.#large.sizeOf(older.accumulators);
+    const [kept, other] = keepsYounger ? [younger, older] : [older, younger];
+    this.#sessions.remove(key, other);
+    const session = this.#extended(key, kept, other.start, other.end);
+    session.count += other.count;
+    yield* this.#large.merge(session.accumulators, other.accumulators, key);
+    yield* this.#large.release(other.accumulators) ?? [];
+    addRow();
   }
 
   #send(session: Session): void {

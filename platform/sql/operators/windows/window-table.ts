@@ -5,7 +5,7 @@ import { holdsNoRecord, type Work } from "../base/backlog.ts";
 import { keyOfColumns, type RowKey } from "../base/keys.ts";
 import type { Row, RowFunction, RowKind } from "../base/row.ts";
 import { SingleInput } from "../base/row-operator.ts";
-import { TimeQueue } from "../base/time-queue.ts";
+import { KeyTimers } from "../state/key-timers.ts";
 import { byArrival, RowsByTime } from "../state/rows-by-time.ts";
 import { StateRecord } from "../state/state-table.ts";
 import type { FixedWindow, FixedWindows, WindowZone } from "./windows.ts";
@@ -59,8 +59,10 @@ export class AssignSessions extends SingleInput {
   readonly #options: WindowTableOptions & { readonly gapMs: number; readonly partitionBy: readonly number[] };
   readonly #keyOf: RowFunction<RowKey>;
   readonly #rows: RowsByTime<SessionRow>;
-  /** Each session has at least one timer, with its key and the time of one of its rows. */
-  readonly #due: TimeQueue<readonly [key: RowKey, time: number]>;
+  /** For each key, the earliest time at which its first session can end. */
+  readonly #due: KeyTimers;
+  /** The times of the first and the last row of a key's first session, when it was last looked at. */
+  readonly #known = new Map<RowKey, readonly [first: number, last: number]>();
 
   constructor(options: WindowTableOptions & { readonly gapMs: number; readonly partitionBy: readonly number[] }) {
     super();
@@ -70,9 +72,10 @@ export class AssignSessions extends SingleInput {
       save: ({ kind, row, time }) => [kind, row, time],
       make: ([kind, row, time]) => new SessionRow(kind as RowKind, row as Row, time as number),
       keyOf: ({ row }) => this.#keyOf(row),
-      onRestored: ({ row, time }) => this.#watch(this.#keyOf(row), time),
+      onRestored: ({ row, time }) => this.#due.set(this.#keyOf(row), this.#closesAt(time)),
     });
-    this.#due = new TimeQueue({ evictedWith: this.#rows.table.heaps });
+    this.#due = new KeyTimers(this.#rows.table.heaps);
+    this.#rows.table.heaps.hints.push(this.#known);
   }
 
   override onRow(kind: RowKind, row: Row): void {
@@ -84,7 +87,7 @@ export class AssignSessions extends SingleInput {
     const time = zone.toLocal(utcTime);
     if (this.noteLate(this.#closesAt(time) <= this.watermark && !this.#touchesSession(key, time)))
       return this.drop("late");
-    this.#watch(key, time);
+    this.#due.set(key, this.#closesAt(time));
     this.#rows.add(key, new SessionRow(kind, row, time));
   }
 
@@ -104,29 +107,33 @@ export class AssignSessions extends SingleInput {
     return this.#options.zone.closesAt(time + this.#options.gapMs);
   }
 
-  /** Sets a timer for a new row, unless its session is known to have one. */
-  #watch(key: RowKey, time: number): void {
-    const { gapMs } = this.#options;
-    if (!this.#rows.hasInMemory(key, time - gapMs, time + gapMs)) this.#due.add(this.#closesAt(time), [key, time]);
-  }
-
   *#closeUntil(watermark: number): Work {
-    const { gapMs, zone } = this.#options;
-    for (const { time: dueAt, what } of this.#due.takeUntil(watermark)) {
-      const [key, known] = what;
-      const last = this.#rows.lastUntil(key, known + gapMs)?.time;
-      // Another timer of the same session has closed it.
-      if (last === undefined || last < known) continue;
-      if (last > known) this.#due.add(Math.max(this.#closesAt(last), dueAt), [key, last]);
-      else {
-        // The key's earlier sessions are closed already.
-        const session = { start: this.#rows.first(key)!.time, end: last + gapMs };
-        for (const waiting of byArrival(this.#rows.until(key, last))) {
-          this.#rows.remove(key, waiting);
-          yield this.output.onRow(waiting.kind, withWindow(waiting.row, session, zone));
-        }
-      }
+    for (const [key, , dueAt] of this.#due.takeUntil(watermark)) {
+      const first = this.#rows.first(key);
+      if (first !== undefined) yield* this.#closeFirst(key, first.time, dueAt);
       yield holdsNoRecord;
     }
+  }
+
+  /** Sends the key's first session, which begins at `start`, unless it ends after `dueAt`. */
+  *#closeFirst(key: RowKey, start: number, dueAt: number): Work {
+    const { gapMs, zone } = this.#options;
+    const [knownStart, knownLast = start] = this.#known.get(key) ?? [];
+    let last = knownStart === start ? knownLast : start;
+    for (let before = Number.NaN; before !== last; yield) {
+      before = last;
+      last = this.#rows.lastUntil(key, last + gapMs)!.time;
+    }
+    if (this.#closesAt(last) > dueAt) {
+      this.#known.set(key, [start, last]);
+      return this.#due.set(key, this.#closesAt(last));
+    }
+    this.#known.delete(key);
+    for (const waiting of byArrival(this.#rows.until(key, last))) {
+      this.#rows.remove(key, waiting);
+      yield this.output.onRow(waiting.kind, withWindow(waiting.row, { start, end: last + gapMs }, zone));
+    }
+    const next = this.#rows.first(key);
+    if (next !== undefined) this.#due.set(key, this.#closesAt(next.time));
   }
 }

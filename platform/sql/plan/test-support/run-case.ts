@@ -251,7 +251,7 @@ function runPlan(
   if (checkpoints?.isOnDisk) catchUp();
 }
 
-function evictAll({ operators }: TestJob, scratch: ScratchStore): void {
+export function evictAll({ operators }: TestJob, scratch: ScratchStore): void {
   sendHeldBack(operators!);
   for (const { backlog, tables } of operators!)
     for (const table of tables)

@@ -14,7 +14,9 @@ export type Run = Pick<Options, "against" | "command" | "isQuick" | "names" | "p
 export function mustBePublishable(run: Run, nodeVersion: string, imageNodeMajor: number): void {
   const refusal = (reason: string): Error => new Error(`--write: ${reason}`);
   if (run.isQuick) throw refusal("a quick run shows only that a measure works; remove --quick");
-  if (run.rounds < roundCountMin) throw refusal(`--rounds is ${run.rounds}, and must be at least ${roundCountMin}`);
+  const needsRounds = run.names.some((name) => sectionOf(name)?.isGrid !== true);
+  if (needsRounds && run.rounds < roundCountMin)
+    throw refusal(`--rounds is ${run.rounds}, and must be at least ${roundCountMin}`);
   if (run.command !== undefined) throw refusal("the manual describes this build; remove --broker");
   if (run.parallelism !== 1) throw refusal("the manual compares engines with one thread; remove --parallelism");
   if (Number.parseInt(nodeVersion, 10) !== imageNodeMajor)
@@ -38,8 +40,9 @@ function problemOf({ figure, measure, missing, rounds, values }: Row): string | 
   if (section === undefined) return `docs/performance.md has no table for ${measure}`;
   if (section.labelOf({ measure, figure: figure.name }) === undefined) return undefined;
   const sides = section.peer === undefined ? [rounds.blumfeld] : [rounds.blumfeld, rounds.kafka];
-  const isComplete = sides.every((side = []) => side.length >= roundCountMin && side.every(Number.isFinite));
-  return isComplete ? undefined : `${measure} lacks ${roundCountMin} valid rounds of "${figure.name}"`;
+  const countMin = section.isGrid === true ? 1 : roundCountMin;
+  const isComplete = sides.every((side = []) => side.length >= countMin && side.every(Number.isFinite));
+  return isComplete ? undefined : `${measure} lacks ${countMin} valid rounds of "${figure.name}"`;
 }
 
 /** Replaces the stored figures of the rows' measure. If there are problems, all stored figures stay. */

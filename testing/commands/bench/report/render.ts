@@ -6,7 +6,20 @@ import { type Section, sectionOf, sections } from "./sections.ts";
 
 const tableRow = (cells: readonly string[]): string => `| ${cells.join(" | ")} |`;
 
-function sectionText({ labelOf, peer, text, title }: Section, results: readonly Result[]): string {
+type Table = readonly [head: readonly string[], rows: readonly (readonly string[])[]];
+
+function gridOf(results: readonly Result[]): Table {
+  const columns = new Set<string>();
+  const rows = new Map<string, string[]>();
+  for (const { figure, ours, unit } of results) {
+    const [row, column] = figure.split(": ") as [string, string];
+    columns.add(unit === "" ? column : `${column} (${unit})`);
+    rows.set(row, [...(rows.get(row) ?? [row]), medianText(ours)]);
+  }
+  return [["work", ...columns], [...rows.values()]];
+}
+
+function listOf({ labelOf, peer }: Section, results: readonly Result[]): Table {
   const head = peer === undefined ? ["measure", "figure"] : ["measure", "Blumfeld", peer.title, "ratio"];
   const rows = results.map((result) => [
     // The label of a plain rate says what is counted in a second.
@@ -14,6 +27,12 @@ function sectionText({ labelOf, peer, text, title }: Section, results: readonly 
     roundsText(result.ours),
     ...(peer === undefined ? [] : [roundsText(result.theirs), ratioText(result)]),
   ]);
+  return [head, rows];
+}
+
+function sectionText(section: Section, results: readonly Result[]): string {
+  const { isGrid, text, title } = section;
+  const [head, rows] = isGrid === true ? gridOf(results) : listOf(section, results);
   const table = [head, head.map(() => "---"), ...rows].map(tableRow).join("\n");
   const origins = new Set(results.map(({ command, machine }) => `From \`${command}\`,\nwith ${machineText(machine)}.`));
   return [`## ${title}`, text, table, ...origins].join("\n\n");

@@ -11,6 +11,11 @@ export type Section = {
   /** The other product: its name in the table, and the value of `--against` if it needs one. */
   readonly peer?: { readonly title: string; readonly against?: string };
   readonly text: string;
+  /**
+   * Whether each figure is called `ROW: COLUMN` after its place in the table. Such figures have no peer, and one round
+   * is enough for them.
+   */
+  readonly isGrid?: boolean;
   /** Returns the label of a figure's row, or undefined if the page omits the figure. */
   labelOf(result: Pick<Result, "figure" | "measure">): string | undefined;
 };
@@ -155,6 +160,19 @@ may grow to 1 GB, or to 2 GB for queries that keep all bids. Blumfeld also
       ({ "events in a second of CPU time": `${measure.replace("sql ", "")}: ${figure}`, memory: "– peak memory" })[
         figure
       ],
+  },
+  {
+    title: "Tested sizes",
+    names: /^sizes-/,
+    isGrid: true,
+    text: `Each process has default settings and a heap of 256 MB, and each workload checks its result. The SQL jobs keep all rows
+in their state until the input ends. The third figure shows how the CPU time for a row has grown from a tenth of the
+rows. A pause is a time in which the process responds to nothing. These sizes were tested, and are no limits.
+
+One job uses one machine's disk, and a takeover reads its whole state. [Move a job to Flink](sql/flink-cluster.md) if its
+state outgrows that disk, if its takeover would take longer than you can wait, or if its input arrives faster than
+the CPU time for a row allows.`,
+    labelOf: allFigures,
   },
   {
     title: "Pull queries",
