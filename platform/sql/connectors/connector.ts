@@ -359,3 +359,6 @@ export function insertsOnly(isBounded: boolean): Abilities {
     metadata: new Map(),
   };
 }
+
+/** A source delivers about this many rows at once, at most. Other work waits meanwhile, and a row may have to read state from the disk. */
+export const stepRowsMax = 2000;

@@ -6,7 +6,14 @@ import { spendOnValue, spendSteps } from "../operators/base/work-meter.ts";
 import { rowKinds } from "../operators/index.ts";
 import type { SqlType } from "../types/type.ts";
 import type { Row, Value, Whole } from "../values/value.ts";
-import { type ConnectedTable, type Connector, type ConnectorHost, insertsOnly, type Source } from "./connector.ts";
+import {
+  type ConnectedTable,
+  type Connector,
+  type ConnectorHost,
+  insertsOnly,
+  type Source,
+  stepRowsMax,
+} from "./connector.ts";
 import { TableOptions } from "./table-options.ts";
 
 /** Makes the value of one column. `row` is the number of the row, from 0. */
@@ -234,7 +241,7 @@ export function pacedSource(
           rowsMax,
           start + Math.ceil(((host.now() - startedMs) / 1000 + 1 / ticksPerSecond) * rowsPerSecond),
         );
-        const until = Math.min(due, row + 10_000);
+        const until = Math.min(due, row + stepRowsMax);
         const from = row;
         await output.deliver("rows", until, (input) => {
           for (let number = from; number < until; number++) {

@@ -11,6 +11,7 @@ import { protectJobTopics } from "./topic-protection.ts";
 
 /** A definition is one record. */
 export const recordBytesMax = 4 * mebibyte;
+const smallRecordBytesMax = 1024;
 /** A backup must still find the chunks of the moment that it is copying. */
 const compactionLagMs = 15 * 60_000;
 
@@ -84,15 +85,19 @@ export class JobTopics {
     until: Isolation,
     onRecord: (key: string, value: Buffer | null) => void,
   ): Promise<number> {
-    const { admin, cluster, signal } = this.#options;
+    const { admin, cluster, signal, timers } = this.#options;
     const partition = { topic, partition: 0 };
     const isReadCommitted = until === "read_committed";
     const end = (await admin.listOffsets([{ ...partition, spec: "latest" }], { isReadCommitted, signal }))[0]!;
     if (end.offset <= offset) return offset;
     await using consumer = new Consumer({ ...cluster, isolationLevel: "read_committed", autoOffsetReset: "earliest" });
     consumer.assign([{ ...partition, startAt: offset }]);
-    for await (const { key, value } of consumer.messages({ until: [{ ...partition, offset: end.offset }], signal }))
+    for await (const { key, value } of consumer.messages({ until: [{ ...partition, offset: end.offset }], signal })) {
       onRecord(String(key), value);
+      // One fetch brings many chunks, and each takes milliseconds to store.
+      if ((value?.length ?? 0) > smallRecordBytesMax)
+        await new Promise<void>((resolve) => void timers.nextTurn(resolve));
+    }
     signal.throwIfAborted();
     return end.offset;
   }

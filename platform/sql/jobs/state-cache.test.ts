@@ -95,8 +95,8 @@ test("each subtask evicts its share of the state", async () => {
   const system = { clock: systemClock, timers: systemTimers, random: systemRandom, disk };
   const connector: Connector = { name: "none", abilities: () => sinkOnly([rowKinds.insert]) };
   const threads = simulatedThreads({ ...system, countMax: 2, connector });
-  const query = "SELECT COUNT(*), SUM(c) FROM (SELECT MOD(n, 5000), COUNT(*) AS c FROM t GROUP BY MOD(n, 5000))";
-  expect(await rowsOf(query, disk, count, threads)).toEqual([[5000, count]]);
+  const query = "SELECT COUNT(*), SUM(c) FROM (SELECT MOD(n, 25000), COUNT(*) AS c FROM t GROUP BY MOD(n, 25000))";
+  expect(await rowsOf(query, disk, 30_000, threads)).toEqual([[25_000, 30_000]]);
   expect([new Set(opened.mock.contexts).size, disk.listDirectory("tmp")]).toEqual([2, []]);
 });
 

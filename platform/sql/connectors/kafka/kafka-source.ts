@@ -12,7 +12,7 @@ import {
 import { OneAtATime, type TimerHandle, unlessAborted, within } from "@blumfeld/core/base";
 import { SqlError } from "../../errors.ts";
 import { repeat } from "../../repeat.ts";
-import type { ConnectorHost, Source, SourceOutput } from "../connector.ts";
+import { type ConnectorHost, type Source, type SourceOutput, stepRowsMax } from "../connector.ts";
 import type { Alignment } from "../watermark-options.ts";
 import { CatchUpWatch } from "./catch-up-watch.ts";
 import { adminOptionsOf, consumerOptionsOf } from "./cluster-login.ts";
@@ -275,11 +275,28 @@ export class KafkaSource implements Source {
     const until = this.#ends?.get(split) ?? Number.POSITIVE_INFINITY;
     const missing = this.#reader.prepare(batch, until);
     if (missing !== null) await missing;
+    const end = Math.min(batch.nextOffset, until);
+    const offsetsInStep = Math.ceil((end - batch.firstOffset) / Math.ceil((batch.recordCount || 1) / stepRowsMax));
+    let from = batch.firstOffset;
+    do {
+      const to = Math.min(from + Math.max(offsetsInStep, 1), end);
+      await this.#deliverPart(batch, [from, to], consumer, output);
+      from = to;
+    } while (from < end && this.#stopIn(batch) === null);
+  }
+
+  async #deliverPart(
+    batch: MessageBatch,
+    offsets: [from: number, to: number],
+    consumer: Consumer,
+    output: SourceOutput,
+  ): Promise<void> {
     const { partition, topic } = batch;
-    const offset = Math.min(batch.nextOffset, until);
+    const split = splitName(batch);
+    const [, offset] = offsets;
     let notices: readonly Promise<void>[] = [];
     await output.deliver(split, offset, (input) => {
-      notices = readBatch(this.#reader, batch, until, input, this.#host);
+      notices = readBatch(this.#reader, batch, offsets, input, this.#host);
       const stop = this.#stopIn(batch);
       this.#read.set(split, { topic, partition, offset: stop?.offset ?? offset });
       this.#gaps.noteEpoch(split, offset, batch.view.leaderEpoch);

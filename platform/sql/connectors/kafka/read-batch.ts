@@ -7,20 +7,19 @@ import type { BatchReader } from "./record-reader.ts";
 
 const skippedReason = "the job fails at this record, so it was skipped";
 
-/** Returns the promises of the notices that it has raised. */
+/** Reads the records from the offset `start` up to `end`. Returns the promises of the notices that it has raised. */
 export function readBatch(
   reader: BatchReader,
   batch: MessageBatch,
-  until: number,
+  [start, end]: readonly [start: number, end: number],
   input: RowInput,
   { dropped, skips }: Pick<ConnectorHost, "dropped" | "skips">,
 ): Promise<void>[] {
   const { partition, topic } = batch;
-  const end = Math.min(batch.nextOffset, until);
   const skipped = (skips?.records ?? []).filter((one) => one.topic === topic && one.partition === partition);
   const notices: Promise<void>[] = [];
   const watched = skips?.onUnreadable === undefined ? null : watching(input);
-  for (let from = batch.firstOffset; from < end; ) {
+  for (let from = start; from < end; ) {
     let offset = skipped.reduce((first, one) => (one.offset >= from ? Math.min(first, one.offset) : first), end);
     try {
       reader.read(batch, from, offset, watched ?? input);

@@ -10,6 +10,9 @@ const stepsMaxDefault = 4096;
  */
 const heldMax = 50_000;
 
+/** Turning to another key may mean a search on disk, which takes as long as several rows. */
+const stepsPerKey = 4;
+
 /** Work that yields after each row, so that its operator can pause. */
 export type Work = Generator<unknown, void>;
 
@@ -94,7 +97,8 @@ export class Backlog {
     for (let step = work.next(); step.done !== true; step = work.next()) {
       const holdsRecords = step.value !== holdsNoRecord;
       // The last pause allowed no eviction, so the first one that does is taken.
-      this.spend(this.#heldRecordsInLastPause && !holdsRecords ? Number.POSITIVE_INFINITY : 1);
+      if (holdsRecords) this.spend(1);
+      else this.spend(this.#heldRecordsInLastPause ? Number.POSITIVE_INFINITY : stepsPerKey);
       if (!this.isPaused) continue;
       this.#heldRecordsInLastPause = holdsRecords;
       const later = fromPresentOrigin();

@@ -8,6 +8,7 @@ import { ByteReader, ByteWriter } from "@blumfeld/core/base";
 import { prefixEnd, type StateChange, type StateEntry } from "@blumfeld/state";
 import type { RowKey } from "../base/keys.ts";
 import { mergeSorted } from "../base/merge-sorted.ts";
+import { GroupFilter } from "./group-filter.ts";
 import type { KeyParts, RecordGroups } from "./record-groups.ts";
 import type { ScratchStore } from "./scratch-store.ts";
 import { plainOnly, readValue, writeValue } from "./value-codec.ts";
@@ -52,17 +53,23 @@ export class EvictedRecords {
   /** Each checkpoint has its changes under a new prefix, so that it need not pass over the deleted ones of the others. */
   #round = 0;
   #hasChanges = false;
+  /** Null: a group has at most one record. */
+  readonly #filter: GroupFilter | null;
+  /** How many bytes of the last key that was made belong to its group. */
+  #groupBytes = 0;
 
   constructor(scratch: ScratchStore, groups: RecordGroups) {
     this.scratch = scratch;
     this.#store = scratch.store;
     this.#groups = groups;
+    this.#filter = groups.memberOf === undefined ? null : new GroupFilter();
     this.#table = scratch.nextTableNumber();
   }
 
   /** `own`: what `save` returns for the record. `isChanged`: whether the next checkpoint must store it. */
   put(id: number, writtenAt: number, own: readonly unknown[], isChanged: boolean): void {
     const key = this.keyOf(own, id);
+    this.#filter?.add(key, this.#groupBytes);
     this.#writeId(id);
     writeValue(this.#writer, [writtenAt, ...own], this.scratch.forms);
     const value = this.#writer.finishContiguous();
@@ -95,7 +102,9 @@ export class EvictedRecords {
 
   /** The records of a group, in the order of their members' bytes. */
   *of(group: KeyParts, { from, isReverse = false, to }: MemberRange = {}): Generator<EvictedRecord, void> {
-    const range = { from: this.#key(group, from), to: prefixEnd(this.#key(group, to))!, isReverse };
+    const first = this.#key(group, from);
+    if (this.#filter?.mayHave(first, this.#groupBytes) === false) return;
+    const range = { from: first, to: prefixEnd(this.#key(group, to))!, isReverse };
     for (const entry of this.#store.range(range)) yield this.#decoded(entry);
   }
 
@@ -142,6 +151,7 @@ export class EvictedRecords {
   #key(group: KeyParts, member: KeyParts | undefined): Buffer {
     this.#writePrefix(kinds.record);
     this.#writeParts(group);
+    this.#groupBytes = this.#writer.length;
     if (member !== undefined) this.#writeParts(member);
     return this.#writer.finishContiguous();
   }

@@ -165,9 +165,10 @@ export class RowsByTime<Entry extends StateRecord & Timed> {
     let isFirst = from <= (floor?.[0] ?? Number.NEGATIVE_INFINITY);
     for (const record of this.table.onDisk([this.#lane, key], this.#make, { from: isFirst ? floor : from })) {
       if (isFirst) this.#setFloor(key, [record.time, record.id]);
-      isFirst = false;
       if (record.time > to) return;
       yield record;
+      // The floor moves on if the caller has removed the record.
+      isFirst &&= record.id < 0;
     }
     if (isFirst) this.#setFloor(key, null);
   }

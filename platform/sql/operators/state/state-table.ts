@@ -376,7 +376,8 @@ export class StateTable<Entry extends StateRecord> {
     const changed = this.#snapshot === 0 ? this.#options.all() : this.#changed;
     for (const id of this.#removedIds) if (take(id, null)) yield;
     // A record that has come back from the disk may have a later change in memory, so the disk's come first.
-    const onDisk = this.#snapshot === 0 ? this.#evicted?.encoded() : this.#evicted?.takeChanges();
+    const isAll = this.#snapshot === 0 && this.#countOnDisk > 0;
+    const onDisk = isAll ? this.#evicted!.encoded() : this.#evicted?.takeChanges();
     for (const [id, value] of onDisk ?? []) if (take(id, value)) yield;
     for (const record of changed)
       if (record.id >= 0 && take(record.id, [record.writtenAt, ...this.#options.save(record)])) yield;
