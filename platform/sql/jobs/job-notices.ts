@@ -1,7 +1,7 @@
 // The notices of a job. They are stored with its state, so they last as long as its checkpoints and savepoints do.
 
 import type { PositionGap } from "@blumfeld/client";
-import { type Clock, type Logger, sum } from "@blumfeld/core/base";
+import { type Clock, type Logger, sum, unlessAborted } from "@blumfeld/core/base";
 import {
   CrashWatch,
   DropNotice,
@@ -20,7 +20,7 @@ import { positionText, type RecordPosition } from "../connectors/kafka/failed-re
 import { Checkpoints } from "./checkpoints.ts";
 import type { JobGuarantee } from "./job-guarantee.ts";
 import type { ReasonCount } from "./reason-counts.ts";
-import type { Step } from "./step-marker.ts";
+import type { Step, StepMarker } from "./step-marker.ts";
 
 export interface JobNoticesOptions {
   /** The job's state, which may be opened again after a failed write. */
@@ -89,18 +89,40 @@ export class JobNotices {
     return this.#boardOf(`${table}:`).raise({ subject: `stopped:${split}`, kind: "missing", table, text });
   }
 
-  onFatalStep({ from, split, to }: Step): Promise<void> {
+  /** Nobody can dismiss a notice of a program that only prints warnings. */
+  get areDismissible(): boolean {
+    return this.#options.onWarning === undefined;
+  }
+
+  /**
+   * If the job has ended its process twice, returns a promise that resolves when the notice about that is dismissed.
+   * `onReason` gets the notice's text, and null in the end.
+   */
+  holdBack(marker: StepMarker | undefined, signal: AbortSignal, onReason: (text: string | null) => void) {
+    if (marker === undefined || (marker.twiceFatal === undefined && this.#heldBack === undefined)) return null;
+    const wait = async (): Promise<void> => {
+      if (marker.twiceFatal !== undefined) await this.#onFatalStep(marker.twiceFatal);
+      marker.close();
+      for (let text = this.#heldBack; text !== undefined; text = this.#heldBack) {
+        onReason(text);
+        await unlessAborted(this.#nextDismissal(), signal);
+      }
+      onReason(null);
+    };
+    return wait();
+  }
+
+  #onFatalStep({ from, split, to }: Step): Promise<void> {
     const records = to > 0 ? `the positions ${Math.max(from, 0)} to ${to}` : "the same records";
     const text = `The gateway has ended twice while this job processed ${records} of ${split}. The job is held back so that the others can run, and its results lack all records from there on. Change the job or its functions, or enlarge the heap. Dismissing this notice lets the job continue.`;
     return this.raise({ subject: heldBackSubject, kind: "missing", text });
   }
 
-  /** The text of the notice from `onFatalStep`, until it is dismissed. */
-  get heldBack(): string | undefined {
+  get #heldBack(): string | undefined {
     return this.#store.of(owner).find(({ subject }) => subject === heldBackSubject)?.text;
   }
 
-  nextDismissal(): Promise<void> {
+  #nextDismissal(): Promise<void> {
     return new Promise((resolve) => this.#waiting.push(resolve));
   }
 
@@ -136,11 +158,9 @@ export class JobNotices {
 
   /** For a job that is ahead of a copy, this resolves only when the notice is dismissed. */
   async #raiseGap(board: NoticeBoard, gap: PositionGap): Promise<void> {
-    // Nobody can dismiss a notice of a program that only prints warnings.
-    if (this.#options.onWarning !== undefined)
-      return raiseGap(board, gap, { continuation: "Reading continues there." });
+    if (!this.areDismissible) return raiseGap(board, gap, { continuation: "Reading continues there." });
     await raiseGap(board, gap);
-    while (board.list().some(({ subject }) => subject === divergedSubject(gap))) await this.nextDismissal();
+    while (board.list().some(({ subject }) => subject === divergedSubject(gap))) await this.#nextDismissal();
   }
 
   /** A board whose subjects begin with `prefix`. Repairs are left out: those of connectors name a Connect worker's. */

@@ -396,9 +396,12 @@ export class RunningJob {
     try {
       await this.#prepareState();
       if (idleState !== undefined) return await this.#halt(idleState);
-      // Nobody can dismiss a notice of a program that only prints warnings.
-      const stepMarker = this.#options.onWarning === undefined ? this.#beginning.store.openStepMarker() : undefined;
-      if (stepMarker?.twiceFatal !== undefined || this.notices.heldBack !== undefined) await this.#holdBack(stepMarker);
+      const stepMarker = this.notices.areDismissible ? this.#beginning.store.openStepMarker() : undefined;
+      const held = this.notices.holdBack(stepMarker, this.#ending.signal, (reason) => {
+        this.#phase = "RESTARTING";
+        this.#error = reason === null ? null : new SqlError("run", reason);
+      });
+      if (held !== null) await held;
       this.#admission =
         (this.#job.guard ?? this.#beginning.store.mirrored) && unlessAborted(this.#admit(), this.#ending.signal);
       const login = this.#admission && (await this.#admission);
@@ -434,18 +437,6 @@ export class RunningJob {
       if (this.#isFinal(error)) await this.#halt("FAILED");
       else onFailed(errorMessage(error));
     }
-  }
-
-  /** Waits until somebody dismisses the notice of a job that has ended its process twice. */
-  async #holdBack(stepMarker: JobRunOptions["stepMarker"]): Promise<void> {
-    const { notices } = this;
-    if (stepMarker?.twiceFatal !== undefined) await notices.onFatalStep(stepMarker.twiceFatal);
-    stepMarker?.close();
-    if (notices.heldBack === undefined || this.#options.onWarning !== undefined) return;
-    this.#phase = "RESTARTING";
-    this.#error = new SqlError("run", notices.heldBack);
-    while (notices.heldBack !== undefined) await unlessAborted(notices.nextDismissal(), this.#ending.signal);
-    this.#error = null;
   }
 
   /** A job that has gone to another gateway has not failed. It is about to be abandoned. */

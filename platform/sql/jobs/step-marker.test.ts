@@ -91,7 +91,8 @@ test.each<[string, Steps, Steps, boolean]>([
   disk.makeDirectory("jobs");
   const open = (): StepMarker => new StepMarker(disk, "jobs/step", silentLogger);
   for (const steps of [first, second]) {
-    const [marker, own] = [open(), disk];
+    const marker = open();
+    const own = disk;
     const copy = (): void => {
       disk = copyOf(own);
     };

@@ -23,11 +23,13 @@ const windows = (kind: string, sizes: string): string => `${kind}(TABLE events, 
 const tumble = windows("TUMBLE", "INTERVAL '5' SECOND");
 const session = "SESSION(TABLE events PARTITION BY k, DESCRIPTOR(ts), INTERVAL '0.004' SECOND)";
 const byWindow = (from: string, key: string): string =>
-  `SELECT ${key}, window_end, COUNT(DISTINCT v), SUM(v) FROM ${from} GROUP BY ${key}, window_start, window_end`;
+  `SELECT ${key}, window_end, COUNT(DISTINCT v), SUM(v), PERCENTILE(MOD(v, 30), 0.5) FROM ${from} GROUP BY ${key}, window_start, window_end`;
 const steps = "INTERVAL '1' SECOND, INTERVAL '3' SECOND";
 
 const overChanges = {
   aggregates: "SELECT k, COUNT(DISTINCT v), MIN(v), MAX(ms), FIRST_VALUE(v), LAST_VALUE(v) FROM changes GROUP BY k",
+  summaries: `SELECT k, PERCENTILE(v, 0.3), BITMAP_BUILD_CARDINALITY_AGG(v),
+    BITMAP_XOR_CARDINALITY_AGG(BITMAP_BUILD(ARRAY[MOD(v, 30)])) FROM changes GROUP BY k`,
   "Top-N": "SELECT * FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY k ORDER BY v) AS r FROM changes) WHERE r <= 3",
 };
 const overEvents = {

@@ -76,6 +76,10 @@ export class CountedValues implements MapValue {
     return this.#counts.values();
   }
 
+  *counts(): Iterable<readonly [value: Value, count: number]> {
+    for (const [key, count] of this.#counts) yield [this.#valueOf(key), count];
+  }
+
   /** How often a value occurs. */
   count(value: Value): number {
     return this.#counts.get(this.#keying.keyOf(value)) ?? 0;

@@ -26,12 +26,18 @@ interface CountedPartOptions {
   readonly merge?: (parts: Parts, large: Value, count: number) => void;
 }
 
-export function countedPart({ toLarge, type, ...options }: CountedPartOptions): LargeValues {
+export function countedPart({ merge, toLarge, type, ...options }: CountedPartOptions): LargeValues {
   function* entriesOf(counts: CountedValues): Iterable<readonly [Value, number]> {
-    for (const value of counts.eachKey()) yield [toLarge(value), counts.count(value)];
+    for (const [value, count] of counts.counts()) yield [toLarge(value), count];
   }
   return {
-    ...(options as Pick<LargeValues, "isBefore" | "keyOf" | "merge">),
+    ...(options as Pick<LargeValues, "isBefore" | "keyOf">),
+    ...(merge && {
+      merge(parts, value, count) {
+        merge(parts as Parts, value as Value, count);
+        return parts;
+      },
+    }),
     kind: "set",
     sizeOf: (parts) => countsOf(parts as Parts, type).size,
     detach: (parts, part) => [[(parts as Parts)[0], part], entriesOf(countsOf(parts as Parts, type))],

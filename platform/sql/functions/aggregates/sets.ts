@@ -1,6 +1,5 @@
 // Aggregate functions for which only the values and their counts matter, not their order: COLLECT, PERCENTILE, APPROX_COUNT_DISTINCT and the functions that
 // combine BITMAP values.
-import { sum } from "@blumfeld/core/base";
 import { SqlError } from "../../errors.ts";
 import type { AggregateFunction, TypedExpression } from "../../expressions/typed.ts";
 import {
@@ -20,6 +19,8 @@ import { numberCaster } from "../cast/numbers.ts";
 import type { AggregateArguments, AggregateDefinition, TypedAggregate } from "./definition.ts";
 import { distinctOnly } from "./distinct.ts";
 import { countValues, onlyNumber } from "./numbers.ts";
+import { SortedCounts } from "./sorted-counts.ts";
+import { type Summary, summarized } from "./summarized.ts";
 
 /** Makes an aggregate function that counts how often each value occurs. It ignores null. `result` computes the function's result from these counts. */
 function counting(name: string, type: SqlType, result: (values: CountedValues) => Value): AggregateFunction {
@@ -58,20 +59,11 @@ function collected({ args, at }: AggregateArguments): TypedAggregate {
  * Returns the value at the place `part` in the sorted values: 0 gives the lowest value, 0.5 the median, 1 the highest. If the place is between two values, the
  * result is interpolated.
  */
-function percentileOf(sorted: readonly (readonly [value: number, count: number])[], part: number): number {
-  const total = sum(sorted, ([, count]) => count);
-  const place = part * (total - 1);
+function percentileOf(sorted: SortedCounts, part: number): number {
+  const place = part * (sorted.total - 1);
   const below = Math.floor(place);
-  const at = (index: number): number => {
-    let seen = 0;
-    for (const [value, count] of sorted) {
-      seen += count;
-      if (seen > index) return value;
-    }
-    return sorted.at(-1)![0];
-  };
-  const low = at(below);
-  return below === place ? low : (below + 1 - place) * low + (place - below) * at(below + 1);
+  const low = sorted.at(below);
+  return below === place ? low : (below + 1 - place) * low + (place - below) * sorted.at(below + 1);
 }
 
 const percentileForms = "PERCENTILE takes a number, and a constant from 0 to 1 or an array of such constants";
@@ -83,13 +75,19 @@ function percentile(call: AggregateArguments): TypedAggregate {
   if (args.length !== 2 || parts === null) throw new SqlError("validate", percentileForms, at);
   const numberOf = numberCaster(value.type, doubleType)!;
   const isArray = args[1]!.type.kind === "ARRAY";
-  const fn = counting("PERCENTILE", value.type, (values) => {
-    const sorted = [...values.present()]
-      .map((each) => [numberOf(each) as number, values.count(each)] as const)
-      .sort(([left], [right]) => left - right);
-    if (sorted.length === 0) return null;
-    const results = parts.map((part) => percentileOf(sorted, part));
-    return isArray ? results : results[0]!;
+  const fn = summarized("PERCENTILE", value.type, () => {
+    const sorted = new SortedCounts();
+    return {
+      onChange(each, before, after) {
+        sorted.change(numberOf(each) as number, after - before);
+        return true;
+      },
+      result() {
+        if (sorted.total === 0) return null;
+        const results = parts.map((part) => percentileOf(sorted, part));
+        return isArray ? results : results[0]!;
+      },
+    };
   });
   return { args, type: isArray ? arrayType(doubleType) : doubleType, make: () => fn };
 }
@@ -122,7 +120,12 @@ type Combine = (left: Bitmap, right: Bitmap) => Bitmap;
 
 const bitmapType: SqlType = { kind: "BITMAP", nullable: true };
 
-function bitmapAggregate(name: string, about: string, input: SqlType, toBitmap: ToBitmap): AggregateDefinition[] {
+function bitmapAggregate(
+  name: string,
+  about: string,
+  input: SqlType,
+  create: (isCount: boolean) => Summary,
+): AggregateDefinition[] {
   const type =
     (isCount: boolean) =>
     ({ args, at, name: called }: AggregateArguments): TypedAggregate => {
@@ -130,10 +133,7 @@ function bitmapAggregate(name: string, about: string, input: SqlType, toBitmap: 
       const fits = input.kind === "INT" ? ["TINYINT", "SMALLINT", "INT"] : [input.kind];
       if (args.length !== 1 || !fits.includes(value!.type.kind))
         throw new SqlError("validate", `${called} takes one ${input.kind}`, at);
-      const fn = counting(called, value!.type, (values) => {
-        const bitmap = toBitmap(values);
-        return isCount ? (bitmap?.size ?? null) : (bitmap as Value);
-      });
+      const fn = summarized(called, value!.type, () => create(isCount));
       return { args, type: isCount ? bigintType : bitmapType, make: () => fn };
     };
   const define = (names: string, description: string, isCount: boolean): AggregateDefinition => ({
@@ -148,24 +148,51 @@ function bitmapAggregate(name: string, about: string, input: SqlType, toBitmap: 
   ];
 }
 
-type ToBitmap = (values: CountedValues) => Bitmap | null;
+const resultOf = (bitmap: Bitmap | null, isCount: boolean): Value =>
+  isCount ? (bitmap?.size ?? null) : (bitmap as Value);
 
+function built(isCount: boolean): Summary {
+  const numbers = new Set<number>();
+  let count = 0;
+  return {
+    onChange(value, before, after) {
+      count += Math.sign(after) - Math.sign(before);
+      if (after === 0) numbers.delete(value as number);
+      else if (!isCount) numbers.add(value as number);
+      return true;
+    },
+    result: () => (count === 0 ? null : isCount ? count : (Bitmap.of([...numbers]) as Value)),
+  };
+}
+
+/** AND and OR cannot take a bitmap back, so they combine all others again. */
 const combined =
-  (combine: Combine): ToBitmap =>
-  (values) => {
-    const bitmaps = [...values.present()] as unknown as Bitmap[];
-    return bitmaps.length === 0 ? null : bitmaps.reduce(combine);
+  (combine: Combine) =>
+  (isCount: boolean): Summary => {
+    let all: Bitmap | null = null;
+    return {
+      onChange(value, before, after) {
+        const bitmap = value as unknown as Bitmap;
+        if (before === 0) all = all === null ? bitmap : combine(all, bitmap);
+        return after > 0;
+      },
+      result: () => resultOf(all, isCount),
+    };
   };
 
-/** XOR of all bitmaps. Equal bitmaps cancel each other in pairs, so only those that occur an odd number of times are used. */
-const either: ToBitmap = (values) => {
-  let result: Bitmap | null = null;
-  for (const value of values.present()) {
-    result ??= Bitmap.empty;
-    if (values.count(value) % 2 === 1) result = result.xor(value as unknown as Bitmap);
-  }
-  return result;
-};
+/** XOR of all bitmaps. Equal bitmaps cancel each other in pairs. */
+function either(isCount: boolean): Summary {
+  let all = Bitmap.empty;
+  let count = 0;
+  return {
+    onChange(value, before, after) {
+      count += after - before;
+      if ((after - before) % 2 !== 0) all = all.xor(value as unknown as Bitmap);
+      return true;
+    },
+    result: () => resultOf(count === 0 ? null : all, isCount),
+  };
+}
 
 export const setAggregates: readonly AggregateDefinition[] = [
   {
@@ -186,10 +213,7 @@ export const setAggregates: readonly AggregateDefinition[] = [
     about: "How many different values there are. Only for batch queries.",
     type: approximate,
   },
-  ...bitmapAggregate("BUILD", "A BITMAP of the numbers.", intType, (values) => {
-    const numbers = [...values.present()] as number[];
-    return numbers.length === 0 ? null : Bitmap.of(numbers);
-  }),
+  ...bitmapAggregate("BUILD", "A BITMAP of the numbers.", intType, built),
   ...bitmapAggregate(
     "AND",
     "The numbers that all sets have.",

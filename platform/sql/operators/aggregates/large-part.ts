@@ -10,6 +10,8 @@ export interface LargePart extends Detached {
   readonly first: unknown;
   /** Adds a value `by` times, or removes it if that is negative. A set returns the value's new count. */
   change(value: unknown, by: number): number;
+  /** The values of a set. A list returns none. */
+  counts(): Iterable<readonly [value: unknown, count: number]>;
 }
 
 export interface LargeValues {
@@ -26,6 +28,6 @@ export interface LargeValues {
     accumulator: unknown,
     part: LargePart,
   ): readonly [accumulator: unknown, values: Iterable<readonly [value: unknown, count: number]>];
-  /** Merges one value of a set into an accumulator. Missing: the result depends on the order, which a set forgets. */
-  merge?(accumulator: unknown, value: unknown, count: number): void;
+  /** Merges one value of a set into an accumulator, and returns that. Missing: the result depends on the order, which a set forgets. */
+  merge?(accumulator: unknown, value: unknown, count: number): unknown;
 }

@@ -33,6 +33,10 @@ class LongList extends Detached implements LargePart {
     return 0;
   }
 
+  counts(): Iterable<never> {
+    return [];
+  }
+
   *remove(): Work {
     while (this.size > 0) yield this.#lists.takeFirst(this.number);
   }
@@ -120,7 +124,7 @@ export class LargeParts {
       if (set === null) accumulators[call] = aggregation.merge(accumulators[call], other[call]);
       else
         for (const [value, count] of set.counts()) {
-          this.#values[call]!.merge!(accumulators[call], value, count);
+          accumulators[call] = this.#values[call]!.merge!(accumulators[call], value, count);
           yield* this.adjust(accumulators, rowKey) ?? [null];
         }
     }

@@ -1,8 +1,8 @@
 // The timers of an operator on a data stream, by event time and by the wall clock. A timer belongs to a key, and a timer of a window also to the window.
 import { keyOfRow, type RowKey } from "../base/keys.ts";
 import { endOfInput } from "../base/row-operator.ts";
-import { TimeQueue } from "../base/time-queue.ts";
 import { type StateOwner, StateRecord, StateTable } from "../state/state-table.ts";
+import { TimeQueue } from "../state/time-queue.ts";
 
 export type TimerKind = "event" | "processing";
 

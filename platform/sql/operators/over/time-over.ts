@@ -5,10 +5,10 @@ import { holdsNoRecord, type Work } from "../base/backlog.ts";
 import { keyOfColumns, type RowKey } from "../base/keys.ts";
 import { type Row, type RowFunction, type RowKind, rowKinds } from "../base/row.ts";
 import { SingleInput } from "../base/row-operator.ts";
-import { TimeQueue } from "../base/time-queue.ts";
 import { onePerKey } from "../state/record-groups.ts";
 import { RowsByTime } from "../state/rows-by-time.ts";
 import { StateRecord, StateTable } from "../state/state-table.ts";
+import { TimeQueue } from "../state/time-queue.ts";
 
 export interface TimeOverOptions {
   readonly partitionBy: readonly number[];

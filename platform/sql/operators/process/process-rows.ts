@@ -6,9 +6,9 @@ import { keyOfColumns, type RowKey } from "../base/keys.ts";
 import type { Row, RowFunction, RowKind } from "../base/row.ts";
 import { rowKinds } from "../base/row.ts";
 import { SeveralInputs } from "../base/row-operator.ts";
-import { TimeQueue } from "../base/time-queue.ts";
 import { onePerKey } from "../state/record-groups.ts";
 import { StateRecord, StateTable } from "../state/state-table.ts";
+import { TimeQueue } from "../state/time-queue.ts";
 
 /**
  * What a program's process table function can do while it handles a row or a timer. Such a function gets the rows of a table one by one, and can keep state and

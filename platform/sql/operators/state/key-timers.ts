@@ -1,8 +1,8 @@
 // One timer for each key, for operators that set the next one when a timer fires. An eviction forgets which timers are
 // set, so a key may then get a second one. Operators must therefore accept a timer for which nothing is due.
 import type { RowKey } from "../base/keys.ts";
-import { TimeQueue } from "../base/time-queue.ts";
 import type { TableHeaps } from "./spilling-heap.ts";
+import { TimeQueue } from "./time-queue.ts";
 
 /** The timers of several lanes, such as the sides of a join, fire in one order. */
 export class KeyTimers {

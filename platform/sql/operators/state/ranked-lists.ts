@@ -1,6 +1,6 @@
 // Ordered lists of any length, from which an operator takes the first value, or removes a given one. Each value is a
 // record of its own, so a change costs the same in a long list as in a short one.
-import { keyOfRow, type RowKey } from "../base/keys.ts";
+import type { RowKey } from "../base/keys.ts";
 import { RowsByTime } from "./rows-by-time.ts";
 import { SpillingHeap } from "./spilling-heap.ts";
 import { type StateOwner, StateRecord } from "./state-table.ts";
@@ -41,6 +41,9 @@ interface List extends ListName {
   readonly heap: SpillingHeap<ListEntry>;
   size: number;
 }
+
+/** Different keys have different texts, and none is the beginning of another. */
+const textOf = (key: RowKey): string => (typeof key === "string" ? `${key.length}:${key}` : `${key};`);
 
 export class RankedLists {
   readonly #kinds: readonly ListKind[];
@@ -111,7 +114,7 @@ export class RankedLists {
   }
 
   #keyOf({ kind, name }: ListName, value: unknown): RowKey {
-    return keyOfRow([name, this.#kinds[kind]!.keyOf(value)]);
+    return `${textOf(name)}${textOf(this.#kinds[kind]!.keyOf(value))}`;
   }
 
   #enter({ list: name, time, value }: Item): void {

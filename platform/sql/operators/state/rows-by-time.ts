@@ -1,7 +1,7 @@
 // A state table whose records are found by a key and a time. Evicted records are read where they are, and only those
 // with the times that a row needs, so one key may have any number of them.
 import type { RowKey } from "../base/keys.ts";
-import { mergeSorted } from "../base/merge-sorted.ts";
+import { mergeSorted } from "./merge-sorted.ts";
 import { type RecordMaker, type StateOwner, type StateRecord, StateTable } from "./state-table.ts";
 import { type Timed, TimedRows } from "./timed-rows.ts";
 

@@ -1,7 +1,8 @@
 // Rows that wait for the end of a batch query's input, and are then read in order. Each eviction writes one sorted run,
 // and the runs are merged at the end.
-import { mergeSorted } from "../base/merge-sorted.ts";
+
 import type { Row, RowKind, RowOrder } from "../base/row.ts";
+import { mergeSorted } from "./merge-sorted.ts";
 import type { ScratchStore } from "./scratch-store.ts";
 import { type StateOwner, StateRecord, StateTable } from "./state-table.ts";
 

@@ -7,9 +7,9 @@ import { finish, holdsNoRecord, type Work } from "../base/backlog.ts";
 import { keyOfColumns, type RowKey } from "../base/keys.ts";
 import { isRemoval, type Row, type RowFunction, type RowKind, rowKinds } from "../base/row.ts";
 import { SingleInput } from "../base/row-operator.ts";
-import { TimeQueue } from "../base/time-queue.ts";
 import { RowsByTime } from "../state/rows-by-time.ts";
 import { StateRecord } from "../state/state-table.ts";
+import { TimeQueue } from "../state/time-queue.ts";
 import type { WindowZone } from "./windows.ts";
 
 export interface SessionAggregateOptions {

@@ -7,9 +7,9 @@ import type { Work } from "../base/backlog.ts";
 import { areKeysEqual, keyOfColumns, type RowKey } from "../base/keys.ts";
 import { isRemoval, type Row, type RowFunction, type RowKind, rowKinds } from "../base/row.ts";
 import { SingleInput } from "../base/row-operator.ts";
-import { TimeQueue } from "../base/time-queue.ts";
 import type { RecordGroups } from "../state/record-groups.ts";
 import { StateRecord, StateTable } from "../state/state-table.ts";
+import { TimeQueue } from "../state/time-queue.ts";
 import type { FixedWindows, WindowZone } from "./windows.ts";
 
 export interface WindowAggregateOptions {

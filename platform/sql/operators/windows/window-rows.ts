@@ -2,8 +2,8 @@
 import type { Work } from "../base/backlog.ts";
 import { areKeysEqual, type RowKey } from "../base/keys.ts";
 import type { Row } from "../base/row.ts";
-import { TimeQueue } from "../base/time-queue.ts";
 import { type StateOwner, StateRecord, StateTable } from "../state/state-table.ts";
+import { TimeQueue } from "../state/time-queue.ts";
 
 class WindowRow extends StateRecord {
   readonly row: Row;

@@ -1,5 +1,5 @@
 // A queue of things that are due at certain times. The earliest comes first; those with equal times keep the order in which they were added.
-import { SpillingHeap, type TableHeaps } from "../state/spilling-heap.ts";
+import { SpillingHeap, type TableHeaps } from "./spilling-heap.ts";
 
 type Due<What> = readonly [time: number, number: number, what: What];
 
