@@ -361,4 +361,4 @@ export function insertsOnly(isBounded: boolean): Abilities {
 }
 
 /** A source delivers about this many rows at once, at most. Other work waits meanwhile, and a row may have to read state from the disk. */
-export const stepRowsMax = 2000;
+export const stepRowsMax = 1000;

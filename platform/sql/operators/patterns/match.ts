@@ -281,7 +281,7 @@ export class Match extends SingleInput {
   #take(
     partition: Partition,
     next: readonly NextStep[],
-    { before, number, row, ...start }: Omit<TakenRow, "variable"> & Omit<Attempt, "step" | "taken">,
+    { before, number, row, startNumber, startTime }: Omit<TakenRow, "variable"> & Omit<Attempt, "step" | "taken">,
   ): void {
     const { conditions } = this.#options;
     const steps = this.#steps;
@@ -290,7 +290,7 @@ export class Match extends SingleInput {
       const taken: TakenRow = { variable, row, number, before };
       if (conditions[variable]?.(taken) === false) continue;
       if (isRefused) return;
-      const attempt: Attempt = { ...start, step, taken };
+      const attempt: Attempt = { step, taken, startNumber, startTime };
       if (steps.isLast[step]) partition.complete.push(attempt);
       if (steps.next[step]!.length > 0) partition.attempts.push(attempt);
       if (isGreedy) return;
