@@ -4,7 +4,13 @@ import { plainOnly, restoreStates, takeStateChanges } from "../index.ts";
 import { CountedSets } from "./counted-sets.ts";
 import type { LargeValues } from "./large-part.ts";
 
-const ascending = { kind: "set", keyOf: Number, isBefore: (one, other) => Number(one) < Number(other) } as LargeValues;
+const ascending: LargeValues = {
+  kind: "set",
+  keyOf: Number,
+  isBefore: (one, other) => Number(one) < Number(other),
+  sizeOf: () => 0,
+  detach: (accumulator) => [accumulator, []],
+};
 
 function open() {
   const owner = { host: { now: () => 0 }, tables: [] };

@@ -18,7 +18,7 @@ export async function measureQueue(jobCount: number, heaps: SmallHeaps): Promise
 
 async function fillAndDrain(bootstrapServers: string, jobCount: number): Promise<void> {
   await using admin = new Admin({ bootstrapServers });
-  await until("the broker is registered", async () => (await admin.describeCluster()).brokers.length > 0);
+  await until("the broker is registered", async () => (await admin.describeCluster()).nodes.length > 0);
   await admin.createTopic({ name: topic, partitions: 1 });
   await using producer = new Producer({ bootstrapServers });
   for (let from = 0; from < jobCount; from += sentAtOnce)
