@@ -114,7 +114,7 @@ export class JobNotices {
 
   #onFatalStep({ from, split, to }: Step): Promise<void> {
     const records = to > 0 ? `the positions ${Math.max(from, 0)} to ${to}` : "the same records";
-    const text = `The gateway has ended twice while this job processed ${records} of ${split}. The job is held back so that the others can run, and its results lack all records from there on. Change the job or its functions, or enlarge the heap. Dismissing this notice lets the job continue.`;
+    const text = `The gateway has ended twice while this job processed ${records} of ${split}. The job is held back so that the others can run, and its results lack all records from there on. These records cannot be skipped. Apply a changed query, or restart the gateway with a corrected function or a larger heap, and then dismiss this notice.`;
     return this.raise({ subject: heldBackSubject, kind: "missing", text });
   }
 
