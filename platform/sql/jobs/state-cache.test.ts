@@ -68,7 +68,10 @@ test.each([
   ["SELECT COUNT(v) FROM (SELECT FIRST_VALUE(PARSE_JSON('[1e400]')) AS v FROM t GROUP BY n)", [[count]]],
   ["SELECT COUNT(*), COUNT(b.n) FROM t a LEFT JOIN t b ON a.n = b.n + 100", [[count, count - 100]]],
   ["SELECT COUNT(*) FROM t a WHERE NOT EXISTS (SELECT 1 FROM t b WHERE b.n = 2 * a.n)", [[count / 2]]],
-  ["SELECT COUNT(DISTINCT MOD(n, 5000)), APPROX_COUNT_DISTINCT(CAST(n AS DOUBLE)) FROM t", [[5000, count]]],
+  [
+    "SELECT COUNT(DISTINCT MOD(n, 5000)), APPROX_COUNT_DISTINCT(CAST(n AS DOUBLE)) FROM t GROUP BY n > 0",
+    [[5000, count]],
+  ],
   [
     "SELECT SUM(r), COUNT(l) FROM (SELECT RANK() OVER w AS r, LAG(n) OVER w AS l FROM t WINDOW w AS (PARTITION BY MOD(n, 2) ORDER BY n))",
     [[3000 * 3001, count - 2]],

@@ -184,6 +184,8 @@ describe.each(cases)("%s", (name, query, changes) => {
 
   test("the checkpoint after one row does not have the row's whole group", () => {
     const run = new Run(query, 20);
+    run.give(changes[900]!);
+    run.checkpointBytes();
     for (const change of changes.slice(0, 900)) {
       run.give(change);
       run.catchUp(false);

@@ -1,9 +1,10 @@
 // Keeps the record of a group small. When an accumulator has collected many values, they move into records of their own.
-import { sum } from "@blumfeld/core/base";
+import { mebibyte, sum } from "@blumfeld/core/base";
 import { finish, type Work } from "../base/backlog.ts";
 import type { RowKey } from "../base/keys.ts";
 import type { RowOperator } from "../base/row-operator.ts";
 import { type ListKind, type ListName, RankedLists } from "../state/ranked-lists.ts";
+import type { StateRecord, StateTable } from "../state/state-table.ts";
 import { Detached } from "../state/value-codec.ts";
 import type { Accumulators, Aggregates } from "./aggregates.ts";
 import { CountedSet, CountedSets } from "./counted-sets.ts";
@@ -47,6 +48,14 @@ const listKindOf = (values: LargeValues | undefined): ListKind => ({
   isBefore: values?.kind === "list" ? (one, other) => one[1] < other[1] : (one, other) => one[1] > other[1],
 });
 
+/**
+ * Records of their own make values half as fast, and save nothing until their group is encoded. So before the first
+ * checkpoint or eviction, which most batch queries never reach, groups stay whole while they take only so many bytes
+ * together. After that, only those are divided that are `unencodedFactor` times as large as usual.
+ */
+const undividedBytesMax = 32 * mebibyte;
+const unencodedFactor = 64;
+
 function partOf(accumulator: unknown): Detached | null {
   const part = Array.isArray(accumulator) ? accumulator[1] : null;
   return part instanceof Detached ? part : null;
@@ -55,16 +64,20 @@ function partOf(accumulator: unknown): Detached | null {
 /** Make this after the operator's other tables, because it adds its own. `rowKey` is always the key of the group's rows. */
 export class LargeParts {
   readonly #owner: RowOperator;
+  readonly #groups: Pick<StateTable<StateRecord>, "gauge" | "wasEncoded">;
   readonly #aggregates: Aggregates;
   readonly #values: readonly (LargeValues | undefined)[];
   /** The indexes of the calls that can have a large part. */
   readonly #calls: readonly number[];
   readonly #sets: CountedSets | undefined;
   readonly #lists: RankedLists | undefined;
+  #hasDivided = false;
 
   /** `merges`: whether the operator merges accumulators, which is not possible with a large part if the order of the values matters. */
   constructor(owner: RowOperator, aggregates: Aggregates, { merges }: { readonly merges: boolean }) {
     this.#owner = owner;
+    // The first table has the watermark.
+    this.#groups = owner.tables[1]!;
     this.#aggregates = aggregates;
     this.#values = aggregates.calls.map(({ aggregation: { large } }) =>
       merges && large?.merge === undefined ? undefined : large,
@@ -95,6 +108,10 @@ export class LargeParts {
 
   /** Call this after each change of a group. If it returns work, the group must not change again before that is done. */
   adjust(accumulators: Accumulators, rowKey: RowKey): Work | null {
+    if (this.#calls.length === 0) return null;
+    const { gauge, wasEncoded } = this.#groups;
+    if (!wasEncoded && !this.#hasDivided && gauge.heapBytes <= undividedBytesMax) return null;
+    const countMax = this.#owner.inlineCountMax * (wasEncoded ? 1 : unencodedFactor);
     let detached: [part: LargePart, values: Iterator<readonly [unknown, number]>][] | null = null;
     for (let at = 0; at < this.#calls.length; at++) {
       const call = this.#calls[at]!;
@@ -104,12 +121,13 @@ export class LargeParts {
         // After a restart, a new part could get the number of an empty one.
         finish(this.#remove(known));
         accumulators[call] = this.#aggregates.calls[call]!.aggregation.create();
-      } else if (known === null && values.sizeOf(accumulators[call]) > this.#owner.inlineCountMax) {
+      } else if (known === null && values.sizeOf(accumulators[call]) > countMax) {
         const part = this.#open(values.kind === "set" ? this.#sets!.freeNumber : this.#lists!.freeName, call, rowKey);
         const [accumulator, counts] = values.detach(accumulators[call], part);
         accumulators[call] = accumulator;
         const rest = counts[Symbol.iterator]();
         part.change(...(rest.next().value as [unknown, number]));
+        this.#hasDivided = true;
         detached ??= [];
         detached.push([part, rest]);
       }

@@ -147,6 +147,11 @@ export class StateTable<Entry extends StateRecord> {
     return this.#options.groups?.areNeverHeld === true;
   }
 
+  /** Whether the table has been in a checkpoint or was evicted. */
+  get wasEncoded(): boolean {
+    return this.#snapshot > 0 || this.#evicted !== null;
+  }
+
   /** Null before the first eviction. */
   get scratch(): ScratchStore | null {
     return this.#evicted?.scratch ?? null;
