@@ -87,6 +87,8 @@ interface ResultAnswer {
 }
 
 const requestMsMax = 60_000;
+/** After this time, the gateway responds that a statement has no result yet. Flink's does so at once. */
+const waitSeconds = 30;
 const pollMsMin = 20;
 const pollMsMax = 500;
 /** A session outlasts a short overload, because its end would also end its query. Calls without one fail immediately. */
@@ -139,7 +141,7 @@ export class GatewayClient {
     };
     const operation = `${this.#session}/operations/${operationHandle}`;
     try {
-      let next: string | undefined = `${operation}/result/0?rowFormat=${rowFormat}`;
+      let next: string | undefined = `${operation}/result/0?rowFormat=${rowFormat}&wait=${waitSeconds}`;
       let emptyCount = 0;
       while (next !== undefined) {
         const response = await request(this.#options, "GET", next);

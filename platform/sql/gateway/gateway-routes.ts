@@ -1,5 +1,7 @@
 // The routes of Flink's SQL gateway, in the versions 1 to 4 of its API.
 
+import { timedOut, within } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
 import { answer, type HttpRequest } from "@blumfeld/service";
 import { SqlError } from "../errors.ts";
 import { parseScript } from "../syntax/index.ts";
@@ -101,6 +103,8 @@ const refreshTable = submitting("Failed to refresh MaterializedTable.", (fields,
   refreshStatementOf((params as { readonly table: string }).table, fields),
 );
 
+const waitSecondsMax = 3600;
+
 async function fetchResult(request: Request, sessions: GatewaySessions, version: number): Promise<unknown> {
   const token = (request.params as Readonly<Record<string, string>>).token!;
   if (!/^-?\d+$/.test(token))
@@ -112,8 +116,14 @@ async function fetchResult(request: Request, sessions: GatewaySessions, version:
   const { settings } = sessionOf(request, sessions, "Failed to fetchResults.");
   const uri = (next: number) =>
     `${request.path.replace(/[^/]+$/, String(next))}${version === 1 ? "" : `?rowFormat=${format}`}`;
+  // An INSERT with `table.dml-sync` may take hours. A client that names the seconds it can wait then asks again.
+  const waitSeconds = Math.min(Number(request.query.get("wait") ?? Number.NaN), waitSecondsMax);
   try {
-    const execution = await operation.started;
+    const execution = await (waitSeconds >= 0
+      ? within(systemTimers, 1000 * waitSeconds, operation.started)
+      : operation.started);
+    if (execution === timedOut)
+      return { resultType: "NOT_READY", nextResultUri: `${request.path}?rowFormat=${format}&wait=${waitSeconds}` };
     const changes = await operation.pages!.page(Number(token));
     const zone = sessionZone(new Map([...settings.ofSession, ...operation.settings]));
     const body = resultBody(execution, changes ?? [], {

@@ -133,3 +133,24 @@ test("a result is shown in the time zone of its statement", async () => {
   }
   expect(rows).toMatchObject([{ fields: ["1970-01-01 09:00:00.000"] }]);
 });
+
+test("a client asks again for a statement that takes longer than one request may", async () => {
+  const types: string[] = [];
+  const impatient: typeof fetch = async (url, options) => {
+    const response = await fetch(String(url).replace("wait=30", "wait=0.01"), options);
+    if (String(url).includes("/result/"))
+      types.push(((await response.clone().json()) as { resultType: string }).resultType);
+    return response;
+  };
+  const client = await GatewayClient.open({ url: service.url, fetch: impatient }, { "table.dml-sync": "true" });
+  for (const statement of [
+    "CREATE TEMPORARY TABLE slow (n INT) WITH ('connector' = 'datagen', 'rows-per-second' = '10', 'number-of-rows' = '4')",
+    "CREATE TEMPORARY TABLE nowhere (n INT) WITH ('connector' = 'blackhole')",
+    "INSERT INTO nowhere SELECT n FROM slow",
+  ]) {
+    types.length = 0;
+    for await (const _page of client.run(statement));
+  }
+  await client.close();
+  expect([...new Set(types)]).toEqual(["NOT_READY", "PAYLOAD", "EOS"]);
+});

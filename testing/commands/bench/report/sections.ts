@@ -167,7 +167,9 @@ may grow to 1 GB, or to 2 GB for queries that keep all bids. Blumfeld also
     isGrid: true,
     text: `Each process has default settings and a heap of 256 MB, and each workload checks its result. The SQL jobs keep all rows
 in their state until the input ends. The third figure shows how the CPU time for a row has grown from a tenth of the
-rows. A pause is a time in which the process responds to nothing. These sizes were tested, and are no limits.
+rows, which for most queries still fit into memory. A pause is a time in which the process responds to nothing. Larger
+sizes were not tested. Much of the SQL jobs' CPU time here is Node 24's garbage collection, which
+[another option avoids](sql/jobs.md#state-larger-than-memory).
 
 One job uses one machine's disk, and a takeover reads its whole state. [Move a job to Flink](sql/flink-cluster.md) if its
 state outgrows that disk, if its takeover would take longer than you can wait, or if its input arrives faster than

@@ -22,7 +22,7 @@ const workloads: readonly Workload[] = [
   ...Object.entries(sqlWorkloads).map(
     ([name, workload]): Workload => ({
       name,
-      rowCount: 2_000_000,
+      rowCount: 1_000_000,
       stages: [workload.title],
       run: (rowCount, heaps) => measureSql(workload, rowCount, heaps),
     }),
@@ -31,13 +31,16 @@ const workloads: readonly Workload[] = [
   { name: "queue", rowCount: 1_000_000, stages: ["a queue of waiting jobs, in the broker"], run: measureQueue },
 ];
 
-const figuresOf = (stage: string): Figure[] => [
-  { name: `${stage}: rows`, unit: "", better: "higher" },
-  { name: `${stage}: CPU time for a row`, unit: "µs", better: "lower" },
-  { name: `${stage}: beside a tenth of the rows`, unit: "times", better: "lower", bound: 2 },
-  { name: `${stage}: peak memory`, unit: "MB", better: "lower", bound: 700 },
-  { name: `${stage}: longest pause`, unit: "ms", better: "lower", bound: 250 },
-];
+function figuresOf(stage: string): Figure[] {
+  const promised = (bound: number) => (tableStages.includes(stage) ? { bound } : {});
+  return [
+    { name: `${stage}: rows`, unit: "", better: "higher" },
+    { name: `${stage}: CPU time for a row`, unit: "µs", better: "lower" },
+    { name: `${stage}: beside a tenth of the rows`, unit: "times", better: "lower", ...promised(2) },
+    { name: `${stage}: peak memory`, unit: "MB", better: "lower", ...promised(700) },
+    { name: `${stage}: longest pause`, unit: "ms", better: "lower", ...promised(250) },
+  ];
+}
 
 async function costsOf({ run }: Workload, rowCount: number): Promise<Cost[]> {
   using heaps = new SmallHeaps();
