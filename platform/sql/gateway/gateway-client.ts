@@ -141,7 +141,7 @@ export class GatewayClient {
     };
     const operation = `${this.#session}/operations/${operationHandle}`;
     try {
-      let next: string | undefined = `${operation}/result/0?rowFormat=${rowFormat}&wait=${waitSeconds}`;
+      let next: string | undefined = `${operation}/result/0?wait=${waitSeconds}&rowFormat=${rowFormat}`;
       let emptyCount = 0;
       while (next !== undefined) {
         const response = await request(this.#options, "GET", next);
