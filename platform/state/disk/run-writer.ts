@@ -11,6 +11,11 @@ import { blockBytes, blockEndBytes, encodeTrailer } from "./run-format.ts";
 /** Blocks are collected up to this size, and written with one call. */
 const outputBytes = 256 * 1024;
 
+function copiedInto<Numbers extends Float64Array | Uint32Array>(larger: Numbers, numbers: Numbers): Numbers {
+  larger.set(numbers);
+  return larger;
+}
+
 export class RunWriter {
   readonly #file: DiskFile;
   #filter: BloomFilter;
@@ -23,8 +28,10 @@ export class RunWriter {
   #startCount = 0;
   /** The position in the file of the first byte of `#output`. */
   #position = 0;
-  readonly #blockPositions: number[] = [];
-  readonly #keyEnds: number[] = [];
+  /** A run of several gigabytes has millions of blocks, so these two are outside of the heap. Both keep room for one more. */
+  #blockPositions = new Float64Array(16);
+  #keyEnds = new Uint32Array(16);
+  #blockCount = 0;
   #keys = Buffer.allocUnsafeSlow(16 * 1024);
   #keysEnd = 0;
   #lastKey: Buffer = Buffer.alloc(0);
@@ -69,7 +76,7 @@ export class RunWriter {
     for (const part of index) checksum = crc32c(part, checksum);
     const trailer = encodeTrailer(
       {
-        blockCount: this.#blockPositions.length,
+        blockCount: this.#blockCount,
         entryCount: this.#entryCount,
         deletedCount: this.#deletedCount,
         indexAt: this.#position,
@@ -86,8 +93,9 @@ export class RunWriter {
   }
 
   #index(): Buffer[] {
-    const positions = Float64Array.from([...this.#blockPositions, this.#position]);
-    const keyEnds = Uint32Array.from(this.#keyEnds);
+    this.#blockPositions[this.#blockCount] = this.#position;
+    const positions = this.#blockPositions.slice(0, this.#blockCount + 1);
+    const keyEnds = this.#keyEnds.slice(0, this.#blockCount);
     const { words } = this.#filter;
     return [
       ...[positions, keyEnds].map(({ buffer }) => Buffer.from(buffer)),
@@ -100,7 +108,7 @@ export class RunWriter {
   #beginBlock(key: Uint8Array, start: number, end: number, bytesNeeded: number): void {
     if (this.#at + Math.max(blockBytes, bytesNeeded) > this.#output.length) this.#write();
     if (bytesNeeded > this.#output.length) this.#output = Buffer.allocUnsafeSlow(bytesNeeded);
-    this.#blockPositions.push(this.#position + this.#at);
+    this.#blockPositions[this.#blockCount] = this.#position + this.#at;
     const keysEnd = this.#keysEnd + end - start;
     if (keysEnd > this.#keys.length) {
       const larger = Buffer.allocUnsafeSlow(keysEnd * 2);
@@ -109,7 +117,10 @@ export class RunWriter {
     }
     copyBytes(key, start, end, this.#keys, this.#keysEnd);
     this.#keysEnd = keysEnd;
-    this.#keyEnds.push(keysEnd);
+    this.#keyEnds[this.#blockCount++] = keysEnd;
+    if (this.#blockCount < this.#keyEnds.length) return;
+    this.#blockPositions = copiedInto(new Float64Array(2 * this.#blockCount), this.#blockPositions);
+    this.#keyEnds = copiedInto(new Uint32Array(2 * this.#blockCount), this.#keyEnds);
   }
 
   #endBlock(): void {
