@@ -74,6 +74,8 @@ export class StateMemory implements HeapUser {
 
   /** Call this when the run has ended. */
   release(): void {
+    // V8's compiled code may keep the operators alive until another job runs the same code.
+    for (const { tables } of this.#options.operators) for (const table of tables) table.discard();
     this.#options.heap.leave(this);
   }
 

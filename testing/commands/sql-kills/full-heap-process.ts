@@ -19,21 +19,24 @@ const long = "UPPER(REPEAT('x', 2000) || CAST(n AS STRING))";
 const cut = "SUBSTRING(UPPER(REPEAT('x', 8000) || CAST(n AS STRING)), 7980)";
 const day =
   "TABLE(HOP(TABLE timed, DESCRIPTOR(t), INTERVAL '1' DAY, INTERVAL '2' DAY)) GROUP BY n, window_start, window_end";
+async function runToEnd(statement: string): Promise<void> {
+  await runner.execute(statement);
+  await Promise.allSettled([engine.jobs.all().at(-1)!.done]);
+}
+// This one fits, because its state is evicted to disk.
+await runToEnd(`INSERT INTO nowhere SELECT n, MAX(${long}) FROM finite GROUP BY n`);
+// No folder can be created below a file, so the following states have to stay in memory.
+await runner.execute(`SET 'io.tmp.dirs' = '${process.execPath}/evicted'`);
 for (const query of [
-  // This one fits, because its state is evicted to disk.
-  `SELECT n, MAX(${long}) FROM finite GROUP BY n`,
   `SELECT n, MAX(${long}) FROM ${day}`,
   "SELECT COUNT(DISTINCT n), '' FROM fast",
   `SELECT n, MAX(${cut}) FROM ${day}`,
-]) {
-  await runner.execute(`INSERT INTO nowhere ${query}`);
-  await Promise.allSettled([engine.jobs.all().at(-1)!.done]);
-}
-// UNNEST cannot pause within a row, as a join can.
-await runner.execute(
-  `SELECT n, part FROM fast CROSS JOIN UNNEST(SPLIT(REPEAT('x,', 3000) || CAST(n AS STRING), ',')) AS parts(part)`,
+])
+  await runToEnd(`INSERT INTO nowhere ${query}`);
+// These rows are so large that they fill the heap before UNNEST pauses.
+await runToEnd(
+  `SELECT n, UPPER(REPEAT(part, 50000)) FROM fast CROSS JOIN UNNEST(SPLIT(REPEAT('x,', 3000) || CAST(n AS STRING), ',')) AS parts(part)`,
 );
-await Promise.allSettled([engine.jobs.all().at(-1)!.done]);
 const jobs = engine.jobs.all().map(({ status: { error, restarts, state } }) => ({ state, restarts, error }));
 process.stdout.write(JSON.stringify(jobs));
 await engine.close();

@@ -41,14 +41,15 @@ test("jobs whose states outgrow the heap use the disk or fail, and another job g
   const failed = {
     state: "FAILED",
     restarts: 0,
-    error: expect.stringMatching(/heap of 96 MB.*table\.exec\.state\.ttl/),
+    error: expect.stringMatching(/heap of 96 MB.*cannot be written.*io\.tmp\.dirs/),
   };
   expect(JSON.parse(stdout)).toEqual([
     { state: "RUNNING", restarts: 0, error: null },
     { state: "FINISHED", restarts: 0, error: null },
     failed,
     failed,
-    failed,
+    // The estimate of this state may still be too small for an attempt to evict it.
+    { ...failed, error: expect.stringMatching(/heap of 96 MB.*(table\.exec\.state\.ttl|io\.tmp\.dirs)/) },
     { ...failed, error: expect.stringMatching(/more result rows.*heap of 96 MB/) },
   ]);
 });

@@ -74,6 +74,7 @@ export class GroupAggregate extends SingleInput {
       make: this.#groupOf,
       forget: (group) => this.#forget(this.#keyOfResult(group.row), group),
       keyOf,
+      clear: () => this.groups.clear(),
       // Each row would load the only group again.
       groups: options.groupBy.length === 0 ? undefined : { ...onePerKey(this.groups, keyOf), mayBeLarge: true },
     });

@@ -53,7 +53,7 @@ const listKindOf = (values: LargeValues | undefined): ListKind => ({
  * checkpoint or eviction, which most batch queries never reach, groups stay whole while they take only so many bytes
  * together. After that, only those are divided that are `unencodedFactor` times as large as usual.
  */
-const undividedBytesMax = 32 * mebibyte;
+const undividedBytesMax = 8 * mebibyte;
 const unencodedFactor = 64;
 
 function partOf(accumulator: unknown): Detached | null {

@@ -68,6 +68,7 @@ export class TopN extends SingleInput {
         else this.#partitions.set(key, rows);
       },
       keyOf: groups.keyOf,
+      clear: groups.clear,
       // Each row would load the only partition again.
       groups: options.partitionBy.length === 0 ? undefined : groups,
     });

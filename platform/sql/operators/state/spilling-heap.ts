@@ -10,13 +10,18 @@ export class TableHeaps {
   /** The estimated bytes of their entries in memory. */
   bytes = 0;
   /** Those that have had entries in memory since the last eviction. */
-  readonly filled = new Set<{ evict(scratch: ScratchStore): Iterable<void> }>();
+  readonly filled = new Set<{ evict(scratch: ScratchStore): Iterable<void>; discard(): void }>();
   /** What the operator remembers for keys only until the next eviction. */
   readonly hints: Map<RowKey, unknown>[] = [];
 
   *evict(scratch: ScratchStore): Generator<void, void> {
     for (const hints of this.hints) hints.clear();
     for (const heap of this.filled) yield* heap.evict(scratch);
+  }
+
+  discard(): void {
+    for (const hints of this.hints) hints.clear();
+    for (const heap of this.filled) heap.discard();
   }
 }
 
@@ -98,6 +103,11 @@ export class SpillingHeap<Entry extends readonly unknown[]> {
     this.#inMemory = new BinaryHeap(this.#options.isBefore);
     for (let entry = all.pop(); entry !== undefined; entry = all.pop()) if (isKept(entry)) this.#inMemory.push(entry);
     this.#recount();
+  }
+
+  /** Forgets the entries in memory. */
+  discard(): void {
+    this.#inMemory.clear();
   }
 
   clear(): void {

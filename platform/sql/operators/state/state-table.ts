@@ -46,6 +46,8 @@ export interface StateTableOptions<Entry extends StateRecord> {
   readonly make?: RecordMaker<Entry>;
   /** If this is set, the operator must call `use` with a group before it looks for the group's records. If it is not set, all records are always in memory. */
   readonly groups?: RecordGroups | undefined;
+  /** For a table without `groups`: removes all records from the operator's memory when the run has ended. */
+  clear?(): void;
   /** How the records' memory is estimated. Default: by the values of `save`, which must then be fast and never throw. */
   readonly memory?: Partial<GaugeOptions<Entry>>;
 }
@@ -253,6 +255,14 @@ export class StateTable<Entry extends StateRecord> {
     this.#options.groups?.clear();
     this.#count = 0;
     this.#countOnDisk = 0;
+    this.gauge.forgetSamples();
+  }
+
+  /** Frees the memory of the records when the run has ended. The table must not be used afterwards. */
+  discard(): void {
+    (this.#options.groups ?? this.#options).clear?.();
+    this.heaps.discard();
+    this.#changed = [];
     this.gauge.forgetSamples();
   }
 
