@@ -3,7 +3,7 @@ import { seededRandom, sleep } from "@blumfeld/core/base";
 import { MemoryDisk } from "@blumfeld/host/disk";
 import { silentLogger } from "@blumfeld/host/logging";
 import { VirtualTime } from "@blumfeld/host/simulated";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { type Connector, sinkOnly } from "../connectors/connector.ts";
 import { rowKinds } from "../operators/index.ts";
 import { SqlEngine } from "../session/engine.ts";
@@ -45,10 +45,13 @@ async function processOn(disk: MemoryDisk) {
   return { after: copyOf(disk), job: engine.jobs.all()[0]!, lines, settled, within };
 }
 
+/** A job notes its steps only after a process has ended beside it. */
+const afterKill = async () => processOn((await processOn(new MemoryDisk())).after);
+
 const all = ["+I[1]", "+I[2]", "+I[3]"];
 
 test("a job that has ended its process twice at the same record waits until its notice is dismissed", async () => {
-  const first = await processOn(new MemoryDisk());
+  const first = await afterKill();
   const second = await processOn(first.within.get(2)!);
   expect(second.lines).toEqual(all);
   const third = await processOn(second.within.get(2)!);
@@ -60,7 +63,7 @@ test("a job that has ended its process twice at the same record waits until its 
 });
 
 test("a job that is held back can be cancelled", async () => {
-  const first = await processOn(new MemoryDisk());
+  const first = await afterKill();
   const second = await processOn(first.within.get(1)!);
   const { job, lines, settled } = await processOn(second.within.get(1)!);
   await settled(job.cancel());
@@ -68,7 +71,7 @@ test("a job that is held back can be cancelled", async () => {
 });
 
 test("kills at other records, or between records, hold no job back", async () => {
-  let process = await processOn(new MemoryDisk());
+  let process = await afterKill();
   for (const record of [1, 2, null, null, 3]) {
     process = await processOn(record === null ? process.after : process.within.get(record)!);
     expect(process.lines).toEqual(all);
@@ -90,7 +93,7 @@ test.each<[string, Steps, Steps, boolean]>([
   let disk = new MemoryDisk();
   disk.makeDirectory("jobs");
   const open = (): StepMarker => new StepMarker(disk, "jobs/step", silentLogger);
-  for (const steps of [first, second]) {
+  for (const steps of [first, first, second]) {
     const marker = open();
     const own = disk;
     const copy = (): void => {
@@ -99,4 +102,18 @@ test.each<[string, Steps, Steps, boolean]>([
     for (const step of steps) step === null ? marker.resume(copy) : marker.run("a", ...step, copy);
   }
   expect(open().twiceFatal !== undefined).toBe(isSame);
+});
+
+test("a job whose last run has ended in order writes the file once, and not for each step", () => {
+  const disk = new MemoryDisk();
+  using written = vi.spyOn(disk, "writeContent");
+  disk.makeDirectory("jobs");
+  for (let run = 0; run < 2; run++) {
+    const marker = new StepMarker(disk, "jobs/step", silentLogger);
+    marker.run("a", 0, 1, () => {});
+    written.mockClear();
+    marker.run("a", 1, 2, () => {});
+    expect([written.mock.calls, disk.status("jobs/step") === null]).toEqual([[], false]);
+    marker.close();
+  }
 });

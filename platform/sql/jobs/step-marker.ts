@@ -1,5 +1,7 @@
 // Notes in a file which records a job is processing, so that the next process can tell whether the job has ended this
 // one. The file is never synced: it only has to outlast the process, and not the machine.
+//
+// That takes two system calls for each step, so a job does it only after a process has ended while the job was running.
 import { type Disk, DiskError, type DiskFile, type Logger } from "@blumfeld/core/base";
 
 /** A piece of work that cannot be interrupted. */
@@ -30,6 +32,8 @@ export class StepMarker {
   readonly #disk: Disk;
   readonly #path: string;
   readonly #logger: Logger;
+  /** Whether an earlier process has left the file. */
+  readonly #isWatching: boolean;
   /** The steps in which earlier processes have ended, the latest first. */
   #fatal: readonly Step[];
   #last: Step | null = null;
@@ -41,6 +45,7 @@ export class StepMarker {
     this.#disk = disk;
     this.#path = path;
     this.#logger = logger;
+    this.#isWatching = disk.status(path) !== null;
     this.#fatal = this.#read();
   }
 
@@ -75,6 +80,10 @@ export class StepMarker {
   }
 
   #run(step: Step, work: () => void): void {
+    if (!this.#isWatching) {
+      if (this.#file === null) this.#write([resting, Buffer.from("[]\n")]);
+      return work();
+    }
     this.#last = step;
     this.#write([working, Buffer.from(`${JSON.stringify([step, ...this.#fatal])}\n`)]);
     try {
