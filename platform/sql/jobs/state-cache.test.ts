@@ -5,6 +5,7 @@ import { MemoryStore } from "@blumfeld/state";
 import { simulatedThreads } from "@blumfeld/testing/support/sql-threads.ts";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { type Connector, type Sink, sinkOnly } from "../connectors/connector.ts";
+import { processTableFunction, sql } from "../functions/user/index.ts";
 import {
   Aggregates,
   GroupAggregate,
@@ -26,6 +27,29 @@ const numbers = (name: string, count: number): string => `CREATE TABLE ${name} (
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, at) => at + 1);
 const count = 6000;
 
+/** Sends the distance between each number and the first one of its partition. */
+const distancesWith = (create: () => { first: number | undefined }) =>
+  processTableFunction({
+    reads: sql.row({ n: sql.nullable(sql.int) }),
+    returns: sql.row({ distance: sql.int }),
+    create,
+    onRow({ send, state }, { n }) {
+      // Each partition's first row leaves `first` undefined, and the state is evicted before its second row.
+      if (n! <= count / 3) return;
+      if (state.first === undefined) state.first = n!;
+      send({ distance: n! - state.first });
+    },
+  });
+class Start {
+  first: number | undefined;
+}
+const functions = {
+  distances: distancesWith(() => ({ first: undefined })),
+  distances_in_class: distancesWith(() => new Start()),
+};
+const distanceQuery = (name: string): string => `WITH keyed AS (SELECT MOD(n, ${count / 3}) AS k, n FROM t)
+  SELECT COUNT(*), SUM(distance) FROM ${name}(TABLE keyed PARTITION BY k)`;
+
 /** The heap seems to have room for a few hundred records. */
 function useSmallHeap(): void {
   const spies = [
@@ -38,7 +62,7 @@ function useSmallHeap(): void {
 }
 
 async function rowsOf(query: string, disk: MemoryDisk, rowCount = count, threads?: SubtaskThreads): Promise<Row[]> {
-  const engine = plainEngine({ disk, ...(threads && { threads }) });
+  const engine = plainEngine({ disk, functions, ...(threads && { threads }) });
   const runner = engine.openRunner(
     new Map(
       Object.entries({
@@ -76,6 +100,7 @@ test.each([
     "SELECT SUM(r), COUNT(l) FROM (SELECT RANK() OVER w AS r, LAG(n) OVER w AS l FROM t WINDOW w AS (PARTITION BY MOD(n, 2) ORDER BY n))",
     [[3000 * 3001, count - 2]],
   ],
+  [distanceQuery("distances"), [[4000, 2000 * 2000]]],
   [
     "SELECT n FROM t ORDER BY MOD(n, 7)",
     upTo(count)
@@ -89,6 +114,13 @@ test.each([
   expect(await rowsOf(query, disk)).toEqual(rows);
   expect(opened).toHaveBeenCalled();
   expect(disk.listDirectory("tmp")).toEqual([]);
+});
+
+test("a function's state is refused if an eviction would take away its class", async () => {
+  useSmallHeap();
+  await expect(rowsOf(distanceQuery("distances_in_class"), new MemoryDisk())).rejects.toThrow(
+    "the state has an instance of Start, which cannot be stored",
+  );
 });
 
 test("each subtask evicts its share of the state", async () => {

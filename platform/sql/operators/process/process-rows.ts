@@ -6,6 +6,7 @@ import { keyOfColumns, type RowKey } from "../base/keys.ts";
 import type { Row, RowFunction, RowKind } from "../base/row.ts";
 import { rowKinds } from "../base/row.ts";
 import { SeveralInputs } from "../base/row-operator.ts";
+import { storable } from "../elements/storable.ts";
 import { onePerKey } from "../state/record-groups.ts";
 import { StateRecord, StateTable } from "../state/state-table.ts";
 import { TimeQueue } from "../state/time-queue.ts";
@@ -84,7 +85,8 @@ export class ProcessRows extends SeveralInputs {
     this.#table = new StateTable<Partition>(this, {
       ttlMs: options.ttlMs,
       all: () => this.#partitions.values(),
-      save: ({ key, state, timers }) => [key, state, [...timers]],
+      save: ({ key, state, timers }) => [key, storable(state), [...timers]],
+      memory: { weigh: ({ key, state, timers }, scale) => scale.weigh([key, state, timers]) },
       make,
       load: (values, _id, isRestored) => {
         const partition = make(values);

@@ -107,7 +107,8 @@ function writeObject(writer: ByteWriter, value: object, forms: ObjectForms): voi
     writer.unsignedVarint(saved.form);
     writeValue(writer, saved.content, forms);
   } else {
-    const properties = Object.entries(value);
+    // A property that is left out comes back as undefined. If it were written, it would come back as null.
+    const properties = Object.entries(value).filter(([, each]) => each !== undefined);
     writer.int8(tags.object);
     writer.unsignedVarint(properties.length);
     for (const [name, each] of properties) {
