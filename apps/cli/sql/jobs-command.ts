@@ -37,9 +37,9 @@ const rowOf = (job: ListedJob, pipelines: Pipelines) => ({
 
 /** A job that fails again and again is RUNNING between its failures, so its state does not show them. */
 function errorsText(rows: readonly ReturnType<typeof rowOf>[]): string {
-  const lines = rows.flatMap(({ error, id, restarts }) => {
-    const what =
-      restarts === 0 ? "has failed" : `has had ${counted(restarts, "restart")}, the last one after this error`;
+  const lines = rows.flatMap(({ error, id, restarts, state }) => {
+    const first = state === "RESTARTING" ? "is not running" : "has failed";
+    const what = restarts === 0 ? first : `has had ${counted(restarts, "restart")}, the last one after this error`;
     return error === null ? [] : `${id} ${what}: ${plainText(error)}\n`;
   });
   return lines.length === 0 ? "" : `\n${lines.join("")}`;

@@ -2,6 +2,7 @@
 import type { Clock, Meter } from "@blumfeld/core/base";
 import { type Obstacle, Pipelines, type Step } from "@blumfeld/core/freshness";
 import { freshnessGauges, lossesOf } from "@blumfeld/service";
+import { heldBackSubject } from "../jobs/job-notices.ts";
 import type { JobStatus, RunningJob } from "../jobs/jobs.ts";
 import { absentJobStep, type ExpectedJobs, obstacles } from "./expected-jobs.ts";
 import { outlineOf, topicsOf } from "./job-tables.ts";
@@ -30,13 +31,15 @@ export function jobSteps(jobs: readonly RunningJob[], statuses: readonly JobStat
 
 function obstacleOf(
   { definition, isStopped, proofs }: RunningJob,
-  { checkpoint, error, state }: JobStatus,
+  { checkpoint, error, notices, state }: JobStatus,
 ): Obstacle | null {
   if (isStopped) return obstacles.stopped;
   if (state === "SUSPENDED")
     return { state: "paused", reason: "It is suspended. ALTER MATERIALIZED TABLE … RESUME continues it." };
   const cause = error?.split("\n")[0];
   if (state === "FAILED") return { state: "stalled", reason: `It has failed: ${cause}` };
+  if (state === "RESTARTING" && notices.some(({ subject }) => subject === heldBackSubject))
+    return { state: "stalled", reason: `It waits until its notice ${heldBackSubject} is dismissed.` };
   if (state === "RESTARTING") return { state: "stalled", reason: `It restarts after a failure: ${cause}` };
   if (definition.settings.checkpointIntervalMs === 0)
     return { state: "unknown", reason: "It takes no checkpoints. Set 'execution.checkpointing.interval'." };

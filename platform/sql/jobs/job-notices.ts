@@ -33,7 +33,7 @@ export interface JobNoticesOptions {
 }
 
 const owner = "job";
-const heldBackSubject = "held-back";
+export const heldBackSubject = "held-back";
 
 export class JobNotices {
   readonly drops: DropNotice;

@@ -5,6 +5,7 @@ import { silentLogger } from "@blumfeld/host/logging";
 import { VirtualTime } from "@blumfeld/host/simulated";
 import { expect, test, vi } from "vitest";
 import { type Connector, sinkOnly } from "../connectors/connector.ts";
+import { jobSteps } from "../gateway/job-freshness.ts";
 import { rowKinds } from "../operators/index.ts";
 import { SqlEngine } from "../session/engine.ts";
 import { StepMarker } from "./step-marker.ts";
@@ -58,6 +59,7 @@ test("a job that has ended its process twice at the same record waits until its 
   const { job, lines, settled } = await processOn(third.after);
   expect([third.lines, lines, job.status.state]).toEqual([[], [], "RESTARTING"]);
   expect(job.status.notices).toMatchObject([{ subject: "held-back", text: expect.stringContaining("1 to 2 of") }]);
+  expect(jobSteps([job], [job.status])[0]!.obstacle?.reason).toBe("It waits until its notice held-back is dismissed.");
   await settled(job.notices.dismiss("held-back"));
   expect([lines, job.status.state, job.status.error]).toEqual([all, "RUNNING", null]);
 });
