@@ -24,6 +24,8 @@ interface Line {
 }
 
 const file = "connect/rest.jsonl";
+/** The note of the request that restarts failed tasks after their cause has been removed. */
+const repairNote = "its folder is there now";
 /**
  * Whether this test leaves out a recorded request. There are two reasons for this. Requests for validation have a test of their own. To some others, this
  * project's worker must answer differently, because it has other plug-ins and loggers than Java's, and accepts names with a slash.
@@ -90,12 +92,15 @@ test.skipIf(missingGolden(file))(
   "requests get the answers of Java's worker",
   async () => {
     const lines = goldenObjects<Line>(file).filter((line) => line.worker === undefined && !isElsewhere(line));
-    for (const line of lines) {
-      if (line.note === "its folder is there now") mkdirSync(join(folder, "missing"));
+    for (const [index, line] of lines.entries()) {
+      if (line.note === repairNote) mkdirSync(join(folder, "missing"));
       const what = `${line.n} ${line.note ?? ""} ${line.method} ${line.path}`;
       if (line.method === "GET") {
+        const previous = lines[index - 1];
         await vi.waitFor(async () => {
           const { body, status } = await ask(line);
+          // A task that an earlier request has restarted may fail only after the request to restart the failed tasks.
+          if (previous?.note === repairNote && JSON.stringify(body).includes('"FAILED"')) await ask(previous);
           expect({ what, status, body: plain(body) }).toEqual({
             what,
             status: line.status,
