@@ -27,6 +27,8 @@ import { warnOfHistory } from "./table-hints.ts";
 
 /** How long a source that has read all its records waits for the last commit to its consumer group. */
 const lastCommitMsMax = 1_000;
+/** Each step skips the batch's earlier records again, so a huge batch gets longer steps instead of more. */
+const batchStepsMax = 16;
 
 export class KafkaSource implements Source {
   readonly #options: KafkaTableOptions;
@@ -276,7 +278,8 @@ export class KafkaSource implements Source {
     const missing = this.#reader.prepare(batch, until);
     if (missing !== null) await missing;
     const end = Math.min(batch.nextOffset, until);
-    const offsetsInStep = Math.ceil((end - batch.firstOffset) / Math.ceil((batch.recordCount || 1) / stepRowsMax));
+    const stepCount = Math.min(Math.ceil((batch.recordCount || 1) / stepRowsMax), batchStepsMax);
+    const offsetsInStep = Math.ceil((end - batch.firstOffset) / stepCount);
     let from = batch.firstOffset;
     do {
       const to = Math.min(from + Math.max(offsetsInStep, 1), end);
