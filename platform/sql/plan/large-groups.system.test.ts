@@ -195,3 +195,16 @@ describe.each(cases)("%s", (name, query, changes) => {
     expect(run.checkpointBytes()).toBeLessThan(1000);
   });
 });
+
+test.each(["BITMAP_CARDINALITY(BITMAP_BUILD_AGG(v))", "BITMAP_OR_CARDINALITY_AGG(BITMAP_BUILD(ARRAY[v]))"])(
+  "%s needs its whole group, which therefore stays one record",
+  (call) => {
+    const run = new Run(`SELECT k, ${call} FROM changes GROUP BY k`, 20);
+    for (const change of changesOf(false).slice(0, 200)) {
+      run.give(change);
+      run.checkpointBytes();
+      run.catchUp(false);
+    }
+    expect(run.recordCount).toBe(2);
+  },
+);

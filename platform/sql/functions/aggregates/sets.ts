@@ -22,8 +22,8 @@ import { countValues, onlyNumber } from "./numbers.ts";
 import { SortedCounts } from "./sorted-counts.ts";
 import { type Summary, summarized } from "./summarized.ts";
 
-/** Makes an aggregate function that counts how often each value occurs. It ignores null. `result` computes the function's result from these counts. */
-function counting(name: string, type: SqlType, result: (values: CountedValues) => Value): AggregateFunction {
+/** COLLECT counts how often each value occurs. It ignores null. */
+function collecting(type: SqlType): AggregateFunction {
   const change = (accumulator: Value, value: Value, by: number): Value => {
     if (value === null) return accumulator;
     const values = CountedValues.of(type, accumulator);
@@ -31,7 +31,7 @@ function counting(name: string, type: SqlType, result: (values: CountedValues) =
     return values;
   };
   return {
-    name,
+    name: "COLLECT",
     accumulatorType: multisetType(type),
     create: () => new CountedValues(type),
     add: (accumulator, [value]) => change(accumulator, value!, 1),
@@ -42,7 +42,11 @@ function counting(name: string, type: SqlType, result: (values: CountedValues) =
       for (const [index, value] of keys.entries()) merged = change(merged, value, values[index] as number);
       return merged;
     },
-    result: (accumulator) => result(CountedValues.of(type, accumulator)),
+    // Returns a copy. The original changes with the next rows, but a result that was already returned must stay as it is.
+    result(accumulator) {
+      const { keys, values } = CountedValues.of(type, accumulator);
+      return { keys, values };
+    },
   };
 }
 
@@ -50,8 +54,7 @@ function collected({ args, at }: AggregateArguments): TypedAggregate {
   const [value] = args;
   if (args.length !== 1 || value!.type.kind === "NULL") throw new SqlError("validate", "COLLECT takes one value", at);
   const { type } = value!;
-  // Returns a copy. The original changes with the next rows, but a result that was already returned must stay as it is.
-  const fn = counting("COLLECT", type, ({ keys, values }) => ({ keys, values }));
+  const fn = collecting(type);
   return { args, type: notNull(multisetType(type)), make: () => fn };
 }
 
@@ -125,6 +128,7 @@ function bitmapAggregate(
   about: string,
   input: SqlType,
   create: (isCount: boolean) => Summary,
+  needsWholeGroup: (isCount: boolean, retracts: boolean) => boolean,
 ): AggregateDefinition[] {
   const type =
     (isCount: boolean) =>
@@ -134,7 +138,9 @@ function bitmapAggregate(
       if (args.length !== 1 || !fits.includes(value!.type.kind))
         throw new SqlError("validate", `${called} takes one ${input.kind}`, at);
       const fn = summarized(called, value!.type, () => create(isCount));
-      return { args, type: isCount ? bigintType : bitmapType, make: () => fn };
+      // A summary is never evicted, so a group that it copies or rereads must be evicted together with it.
+      const make = (retracts: boolean) => (needsWholeGroup(isCount, retracts) ? { ...fn, large: undefined } : fn);
+      return { args, type: isCount ? bigintType : bitmapType, make };
     };
   const define = (names: string, description: string, isCount: boolean): AggregateDefinition => ({
     names: [names],
@@ -213,18 +219,20 @@ export const setAggregates: readonly AggregateDefinition[] = [
     about: "How many different values there are. Only for batch queries.",
     type: approximate,
   },
-  ...bitmapAggregate("BUILD", "A BITMAP of the numbers.", intType, built),
+  ...bitmapAggregate("BUILD", "A BITMAP of the numbers.", intType, built, (isCount) => !isCount),
   ...bitmapAggregate(
     "AND",
     "The numbers that all sets have.",
     bitmapType,
     combined((left, right) => left.and(right)),
+    (_, retracts) => retracts,
   ),
   ...bitmapAggregate(
     "OR",
     "The numbers of all sets.",
     bitmapType,
     combined((left, right) => left.or(right)),
+    (_, retracts) => retracts,
   ),
-  ...bitmapAggregate("XOR", "The numbers that an odd number of sets have.", bitmapType, either),
+  ...bitmapAggregate("XOR", "The numbers that an odd number of sets have.", bitmapType, either, () => false),
 ];

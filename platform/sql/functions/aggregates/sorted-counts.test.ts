@@ -13,3 +13,11 @@ test("each place has the number that a sorted list has there, while numbers come
   }
   expect(sorted.total).toBe(all.length);
 });
+
+test("a negative zero that was taken back does not stand for a positive one", () => {
+  const sorted = new SortedCounts();
+  sorted.change(-0, 1);
+  sorted.change(0, 1);
+  sorted.change(-0, -1);
+  expect([sorted.total, sorted.at(0)]).toEqual([1, 0]);
+});

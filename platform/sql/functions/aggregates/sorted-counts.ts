@@ -9,8 +9,11 @@ interface Chunk {
 
 const chunkLengthMax = 1024;
 
-/** NaN is the greatest number. */
-const isBelow = (one: number, other: number): boolean => one < other || (Number.isNaN(other) && !Number.isNaN(one));
+/** NaN is the greatest number, and -0 is below 0. */
+function isBelow(one: number, other: number): boolean {
+  if (one === 0 && other === 0) return Object.is(one, -0) && Object.is(other, 0);
+  return one < other || (Number.isNaN(other) && !Number.isNaN(one));
+}
 
 /** The first index below `length` whose number is not below `number`, or else `length`. */
 function placeOf(number: number, length: number, numberAt: (index: number) => number): number {
