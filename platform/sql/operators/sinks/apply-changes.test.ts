@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { Backlogs } from "../base/backlog.ts";
 import { type Row, rowKindNames, rowKinds } from "../base/row.ts";
 import { ApplyChanges, asTombstone, incompleteRowWaitMs } from "./apply-changes.ts";
 
@@ -50,6 +51,21 @@ test("a job that resumes without kept rows refuses an update of an unknown key w
   input.onRow(updateAfter, [1, "b"]);
   expect(sent).toEqual(["+I 1 a", "-U 1 a", "+U 1 b"]);
   expect(() => input.onRow(updateAfter, [2, "b"])).toThrow("no old row for 2");
+});
+
+test("a truncate pauses between its deletions, and later changes wait for it", () => {
+  const { input, operator, sent } = subject({});
+  for (const id of [1, 2, 3, 4, 5]) input.onRow(insert, [id, "a"]);
+  sent.length = 0;
+  const backlogs = new Backlogs(2);
+  operator.backlog.all = backlogs;
+  input.kept!.truncate("first");
+  input.onRow(insert, [5, "b"]);
+  input.kept!.truncate("second");
+  input.onRow(insert, [1, "c"]);
+  expect(sent.length).toBeLessThan(5);
+  while (!backlogs.isEmpty) backlogs.resumeNext();
+  expect(sent).toEqual(["-D 1 a", "-D 2 a", "-D 3 a", "-D 4 a", "-D 5 a", "+I 5 b", "-D 5 b", "+I 1 c"]);
 });
 
 test("with a time to live, all rows are known until the first one since the last truncate can have expired", () => {
