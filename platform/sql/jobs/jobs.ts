@@ -1,6 +1,7 @@
 // The jobs of a service or program: starts them, finds them, and keeps their state in folders.
 
 import { itemsToEvict, mebibyte } from "@blumfeld/core/base";
+import { systemHeap } from "@blumfeld/host/process";
 import { BlockCache, MemtableRoom, openDiskStore } from "@blumfeld/state";
 import { SqlError } from "../errors.ts";
 import { beginState } from "./beginning.ts";
@@ -31,8 +32,11 @@ export interface StoredJob {
   readonly positions?: ReadonlyMap<string, number>;
 }
 
-/** All jobs of the process share this memory for their evicted records: `cacheBytes` for what was read, and `changesBytes` for their newest changes. */
-const cacheBytes = 64 * mebibyte;
+/**
+ * All jobs of the process share this memory for their evicted records: `cacheBytes` for what was read, and `changesBytes`
+ * for their newest changes. It is outside of the heap, but a process with a small heap usually has little memory too.
+ */
+const cacheBytes = (): number => Math.min(64 * mebibyte, systemHeap.bytesMax / 16);
 const changesBytes = 64 * mebibyte;
 /** Jobs read their checkpoints only from one end to the other, and share this smaller cache. */
 const bulkCacheBytes = mebibyte;
@@ -45,7 +49,7 @@ export class Jobs {
   readonly swaps: JobSwaps;
   readonly #options: JobsOptions;
   readonly #jobs = new Map<string, RunningJob>();
-  readonly #memory = { cache: new BlockCache(cacheBytes), memtableBytes: new MemtableRoom(changesBytes) };
+  readonly #memory = { cache: new BlockCache(cacheBytes()), memtableBytes: new MemtableRoom(changesBytes) };
   readonly #bulkMemory = { cache: new BlockCache(bulkCacheBytes), memtableBytes: bulkMemtableBytes };
   readonly #temporaryFolders: TemporaryFolders;
 
