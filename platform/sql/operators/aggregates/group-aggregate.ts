@@ -86,7 +86,7 @@ export class GroupAggregate extends SingleInput {
     const key = this.keyOf(row);
     const group = this.find(key);
     this.apply(key, group, kind, row);
-    const work = group === undefined || group.id < 0 ? null : this.#large.adjust(group.accumulators, key);
+    const work = group === undefined || group.id < 0 ? null : this.#large.adjust(group.accumulators, key, group.count);
     if (work !== null) this.backlog.run(work);
   }
 

@@ -72,6 +72,8 @@ export class LargeParts {
   readonly #sets: CountedSets | undefined;
   readonly #lists: RankedLists | undefined;
   #hasDivided = false;
+  /** Whether any part was made or decoded. */
+  #hasOpened = false;
 
   /** `merges`: whether the operator merges accumulators, which is not possible with a large part if the order of the values matters. */
   constructor(owner: RowOperator, aggregates: Aggregates, { merges }: { readonly merges: boolean }) {
@@ -106,9 +108,14 @@ export class LargeParts {
     }
   }
 
-  /** Call this after each change of a group. If it returns work, the group must not change again before that is done. */
-  adjust(accumulators: Accumulators, rowKey: RowKey): Work | null {
+  /**
+   * Call this after each change of a group. If it returns work, the group must not change again before that is done.
+   * With `rowCount`, the number of the group's rows, most calls skip the measuring, which costs a tenth of a row's time.
+   */
+  adjust(accumulators: Accumulators, rowKey: RowKey, rowCount = 0): Work | null {
     if (this.#calls.length === 0) return null;
+    const isDue = rowCount % Math.ceil(this.#owner.inlineCountMax / 8) === 0;
+    if (!isDue && !this.#hasPart(accumulators)) return null;
     const { gauge, wasEncoded } = this.#groups;
     if (!wasEncoded && !this.#hasDivided && gauge.heapBytes <= undividedBytesMax) return null;
     const countMax = this.#owner.inlineCountMax * (wasEncoded ? 1 : unencodedFactor);
@@ -161,6 +168,10 @@ export class LargeParts {
     this.#sets?.clear();
   }
 
+  #hasPart(accumulators: Accumulators): boolean {
+    return this.#hasOpened && this.#calls.some((call) => partOf(accumulators[call]) !== null);
+  }
+
   *#removeAll(parts: readonly (CountedSet | LongList)[]): Work {
     for (const part of parts) yield* this.#remove(part);
   }
@@ -170,6 +181,7 @@ export class LargeParts {
   }
 
   #open(number: number, call: number, rowKey: RowKey): LargePart {
+    this.#hasOpened = true;
     const isSet = this.#values[call]!.kind === "set";
     return isSet ? this.#sets!.open(number, call, rowKey) : new LongList(this.#lists!, number, call, rowKey);
   }

@@ -133,7 +133,7 @@ export class WindowAggregate extends SingleInput {
       aggregates.add(group.accumulators, row);
       group.count++;
     }
-    const work = this.#large.adjust(group.accumulators, key);
+    const work = this.#large.adjust(group.accumulators, key, group.count);
     if (work !== null) this.backlog.run(work);
   }
 
