@@ -43,9 +43,15 @@ const distancesWith = (create: () => { first: number | undefined }) =>
 class Start {
   first: number | undefined;
 }
+class Progress extends Start {
+  reset(): void {
+    this.first = undefined;
+  }
+}
 const functions = {
   distances: distancesWith(() => ({ first: undefined })),
   distances_in_class: distancesWith(() => new Start()),
+  distances_with_methods: distancesWith(() => new Progress()),
 };
 const distanceQuery = (name: string): string => `WITH keyed AS (SELECT MOD(n, ${count / 3}) AS k, n FROM t)
   SELECT COUNT(*), SUM(distance) FROM ${name}(TABLE keyed PARTITION BY k)`;
@@ -101,6 +107,7 @@ test.each([
     [[3000 * 3001, count - 2]],
   ],
   [distanceQuery("distances"), [[4000, 2000 * 2000]]],
+  [distanceQuery("distances_in_class"), [[4000, 2000 * 2000]]],
   [
     "SELECT n FROM t ORDER BY MOD(n, 7)",
     upTo(count)
@@ -116,10 +123,10 @@ test.each([
   expect(disk.listDirectory("tmp")).toEqual([]);
 });
 
-test("a function's state is refused if an eviction would take away its class", async () => {
+test("a function's state is refused if an eviction would take away its methods", async () => {
   useSmallHeap();
-  await expect(rowsOf(distanceQuery("distances_in_class"), new MemoryDisk())).rejects.toThrow(
-    "the state has an instance of Start, which cannot be stored",
+  await expect(rowsOf(distanceQuery("distances_with_methods"), new MemoryDisk())).rejects.toThrow(
+    "the state has an instance of Progress, which cannot be stored",
   );
 });
 

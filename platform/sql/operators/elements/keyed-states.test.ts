@@ -51,7 +51,13 @@ test("a checkpoint has what was changed, in the order of the lists", () => {
   const keys: unknown[] = [];
   restored.forEachKey("map", (key) => keys.push(key));
   expect(keys).toEqual([{ name: "a" }]);
-  restored.set("map", "y", new (class Own {})());
+  restored.set(
+    "map",
+    "y",
+    new (class Own {
+      run() {}
+    })(),
+  );
   expect(() => takeStateChanges([second], plainOnly)).toThrow("an instance of Own");
 });
 

@@ -2,7 +2,7 @@
 // or element of a list. A checkpoint writes only the cells that have changed.
 import { keyOfValue, type RowKey } from "../base/keys.ts";
 import { type StateOwner, StateRecord, StateTable } from "../state/state-table.ts";
-import { storable } from "./storable.ts";
+import { storable } from "../state/storable.ts";
 
 /** When a value of a state expires, by the wall clock. */
 export interface TimeToLive {

@@ -2,10 +2,10 @@
 import { copied, isPromise } from "@blumfeld/core/base";
 import { keyOfValue, type RowKey } from "../base/keys.ts";
 import { StateRecord, StateTable } from "../state/state-table.ts";
+import { storable } from "../state/storable.ts";
 import { type Awaitable, after, inTurn, refusePromise } from "./awaiting.ts";
 import { ElementOperator, type KeyOf } from "./element-operator.ts";
 import type { KeyedTimer } from "./keyed-timers.ts";
-import { storable } from "./storable.ts";
 import {
   lastMoment,
   type StreamEvictor,

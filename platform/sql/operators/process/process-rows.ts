@@ -6,9 +6,9 @@ import { keyOfColumns, type RowKey } from "../base/keys.ts";
 import type { Row, RowFunction, RowKind } from "../base/row.ts";
 import { rowKinds } from "../base/row.ts";
 import { SeveralInputs } from "../base/row-operator.ts";
-import { storable } from "../elements/storable.ts";
 import { onePerKey } from "../state/record-groups.ts";
 import { StateRecord, StateTable } from "../state/state-table.ts";
+import { storable } from "../state/storable.ts";
 import { TimeQueue } from "../state/time-queue.ts";
 
 /**

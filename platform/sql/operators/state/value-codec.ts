@@ -1,6 +1,7 @@
 // Encodes the values that operators keep in their state. Each value begins with a byte that says what kind it is, so no column types are needed to decode it.
 // Checkpoints contain these bytes: a number in `tags` must never get another meaning.
 import { type ByteReader, type ByteWriter, MalformedMessage } from "@blumfeld/core/base";
+import { ObjectGraph, valueOfGraph } from "./storable.ts";
 
 /** Encodes objects of classes that this package does not know, such as a VARIANT of SQL. The package that has the class provides this. */
 export interface ObjectForms {
@@ -59,6 +60,7 @@ const tags = {
   object: 12,
   form: 13,
   detached: 14,
+  graph: 15,
 } as const;
 
 export function writeValue(writer: ByteWriter, value: unknown, forms: ObjectForms): void {
@@ -97,6 +99,9 @@ export function writeValue(writer: ByteWriter, value: unknown, forms: ObjectForm
   } else if (value instanceof Detached) {
     writer.int8(tags.detached);
     writeNumber(writer, value.number);
+  } else if (value instanceof ObjectGraph) {
+    writer.int8(tags.graph);
+    writeValue(writer, value.nodes, forms);
   } else writeObject(writer, value as object, forms);
 }
 
@@ -107,8 +112,7 @@ function writeObject(writer: ByteWriter, value: object, forms: ObjectForms): voi
     writer.unsignedVarint(saved.form);
     writeValue(writer, saved.content, forms);
   } else {
-    // A property that is left out comes back as undefined. If it were written, it would come back as null.
-    const properties = Object.entries(value).filter(([, each]) => each !== undefined);
+    const properties = Object.entries(value);
     writer.int8(tags.object);
     writer.unsignedVarint(properties.length);
     for (const [name, each] of properties) {
@@ -214,6 +218,8 @@ export function readValue(reader: ByteReader, forms: ObjectForms): unknown {
     }
     case tags.detached:
       return new Detached(readValue(reader, forms) as number);
+    case tags.graph:
+      return valueOfGraph(readValue(reader, forms) as ObjectGraph["nodes"]);
     case tags.form: {
       const form = reader.unsignedVarint();
       return forms.load(form, readValue(reader, forms));
