@@ -136,6 +136,8 @@ export class KafkaError extends Error {
   readonly nextStep: string;
   /** Whether the record itself is valid, and has failed only because the broker refused another record of its batch. */
   readonly isCollateral: boolean;
+  /** For an error of a producer's records: their topic, if the error is about one. */
+  declare readonly topic?: string;
 
   constructor(options: KafkaErrorOptions) {
     super(options.message, options.cause === undefined ? undefined : { cause: options.cause });
@@ -154,6 +156,10 @@ export class KafkaError extends Error {
     return this.retriable && !ambiguousCodes.has(this.code) ? "unavailable" : null;
   }
 }
+
+/** Notes the topic whose records have failed, unless the error has one already. */
+export const ofTopic = (error: KafkaError, topic: string): KafkaError =>
+  Object.assign(error, { topic: error.topic ?? topic });
 
 /** CLIENT_INVALID_ARGUMENT is not among these, because it may be about a partition that exists later. */
 const recordCodes: ReadonlySet<string> = new Set([

@@ -8,7 +8,7 @@ import { RecordBatchBuilder, recordBytesMax, recordInputBytes } from "@blumfeld/
 import { synchronous } from "../base/callbacks.ts";
 import { packingError } from "../base/compression.ts";
 import { produceChannel } from "../base/diagnostics.ts";
-import { clientError, KafkaError } from "../base/errors.ts";
+import { clientError, KafkaError, ofTopic } from "../base/errors.ts";
 import { headerInputs, isBytes, type ProducerRecord } from "../base/records.ts";
 import { thrownText } from "../base/thrown.ts";
 import type { ClientContext } from "../connection/context.ts";
@@ -509,7 +509,7 @@ export class Accumulator {
       topic.info = await this.#metadata.waitForTopic(topic.name, deadlineMs, this.#abort.signal);
     } catch (error) {
       const refusal = error instanceof KafkaError ? error : clientError("CLIENT_TIMEOUT", thrownText(error), error);
-      for (const entry of topic.waiting.splice(0)) this.#calls.refuse(entry, refusal);
+      for (const entry of topic.waiting.splice(0)) this.#calls.refuse(entry, ofTopic(refusal, topic.name));
     }
     topic.isLoading = false;
     if (this.#closed !== null) return;

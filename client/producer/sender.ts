@@ -7,7 +7,7 @@
 import { clientBackoffMs, type TimerHandle, type Uuid, uuidZero } from "@blumfeld/core/base";
 import { batchHeaderBytes, type ProducerFields } from "@blumfeld/core/model";
 import { ApiKey, type ProduceRequestInit, type ProduceResponse } from "@blumfeld/core/protocol";
-import { clientError, errorFromCode, KafkaError } from "../base/errors.ts";
+import { clientError, errorFromCode, KafkaError, ofTopic } from "../base/errors.ts";
 import type { Answer, BrokerConnection } from "../connection/broker-connection.ts";
 import type { ClusterClient } from "../connection/cluster-client.ts";
 import { Accumulator, type AccumulatorListener } from "./accumulator.ts";
@@ -103,7 +103,7 @@ export class Sender implements AccumulatorListener {
     );
     if (!batch.isOnWire) return this.#lost(batch, queue, error);
     batch.finish(new Failed(error));
-    this.transactions?.onBatchFailed(error, batch.hasSequence);
+    this.transactions?.onBatchFailed(ofTopic(error, batch.topic), batch.hasSequence);
   }
 
   /** Resolves when every record sent before has been acknowledged or refused. */
@@ -512,7 +512,7 @@ export class Sender implements AccumulatorListener {
     // If `isDone` is true, the batch expired while its request was in flight, and its records were already reported as failed at that time. By now the producer
     // may be in its next transaction, which must not fail because of this batch.
     if (this.transactions !== null) {
-      if (!isDone) this.transactions.onBatchFailed(error, hasSequence);
+      if (!isDone) this.transactions.onBatchFailed(ofTopic(error, batch.topic), hasSequence);
     } else if (hasSequence) this.#renumber(queue);
   }
 

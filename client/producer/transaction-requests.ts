@@ -4,7 +4,7 @@ import { groupByTopic } from "@blumfeld/core/base";
 import { topicPartitionKey } from "@blumfeld/core/model";
 import { ApiKey, ErrorCode, type RequestInitOf, type ResponseOf } from "@blumfeld/core/protocol";
 import { commitErrorCode } from "../base/commit-errors.ts";
-import { errorFromCode, type KafkaError } from "../base/errors.ts";
+import { errorFromCode, type KafkaError, ofTopic } from "../base/errors.ts";
 import type { ClusterClient, NodeRequestOptions } from "../connection/cluster-client.ts";
 import type { CommittedOffset, GroupMetadata } from "../consumer/group/group-offsets.ts";
 import type { ProducerIdentity } from "./partition-queue.ts";
@@ -99,7 +99,7 @@ export class TransactionRequests {
         const error = errorFromCode(partitionErrorCode, `${topicPartitionKey(name, partitionIndex)}: ${this.#what}`);
         // If the coordinator refuses some of the partitions, it refuses all, and gives the others OPERATION_NOT_ATTEMPTED. Report the error that caused the
         // refusal.
-        if (refusal === null || refusal.code === "OPERATION_NOT_ATTEMPTED") refusal = error;
+        if (refusal === null || refusal.code === "OPERATION_NOT_ATTEMPTED") refusal = ofTopic(error, name);
       }
     }
     if (refusal !== null) throw refusal;

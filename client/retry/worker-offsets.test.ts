@@ -3,7 +3,7 @@ import { lineLogger } from "@blumfeld/testing/support/line-logger.ts";
 import { startCluster, type TestCluster } from "@blumfeld/testing/support/test-cluster.ts";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { Admin } from "../admin/admin.ts";
-import { KafkaError } from "../base/errors.ts";
+import { KafkaError, ofTopic } from "../base/errors.ts";
 import type { Subscription } from "../consumer/group/subscription.ts";
 import { TransactionError } from "../producer/transaction-error.ts";
 import { WorkerOffsets } from "./worker-offsets.ts";
@@ -160,7 +160,7 @@ test.each([
   ["UNKNOWN_TOPIC_OR_PARTITION", topic, true, [true, 1]],
   ["TOPIC_AUTHORIZATION_FAILED", "results", false, [false, 1]],
   ["INVALID_PRODUCER_ID_MAPPING", topic, false, [false, 1]],
-] as const)("the blame for %s of %s, and the next transaction's copies", async (code, message, retriable, wanted) => {
+] as const)("the blame for %s of %s, and the next transaction's copies", async (code, failed, retriable, wanted) => {
   const offsets = new WorkerOffsets({
     options: cluster.clientOptions,
     groupId: "mail",
@@ -172,7 +172,8 @@ test.each([
     matches: () => false,
   });
   await offsets.prepare(undefined);
-  const isBlamed = offsets.takesBlame(new TransactionError(new KafkaError({ code, message, retriable }), "abort"));
+  const cause = ofTopic(new KafkaError({ code, message: `a record for ${topic} or another`, retriable }), failed);
+  const isBlamed = offsets.takesBlame(new TransactionError(cause, "abort"));
   await offsets.prepare(undefined);
   expect([isBlamed, offsets.recordsOf([{ ...orders, offset: 1 }]).length]).toEqual(wanted);
 });

@@ -94,8 +94,8 @@ export class WorkerOffsets {
 
   /** Whether a transaction has failed because of its copies. The next one then does not fail for the same reason. */
   takesBlame(error: unknown): boolean {
-    if (!this.#isKept || !(error instanceof TransactionError) || !error.message.includes(this.#topic.name))
-      return false;
+    if (!this.#isKept || !(error instanceof TransactionError)) return false;
+    if ((error.cause as KafkaError).topic !== this.#topic.name) return false;
     // The program's producer may have fewer permissions than its consumer.
     if (refusalCodes.has(error.code)) this.#doWithout(error.message);
     else if (error.cause instanceof KafkaError && error.cause.retriable) {

@@ -11,6 +11,8 @@ import type { Status } from "../topics/status-records.ts";
 
 export interface ConnectorFacts extends Pick<ConnectorEntry, "name" | "config" | "target"> {
   readonly isSink: boolean;
+  /** Whether the cluster is a rehearsal, in which no connector runs. */
+  readonly isRehearsal?: boolean | undefined;
   /** Those of the connector and its tasks. */
   readonly statuses: readonly Pick<Status, "state" | "trace">[];
   /** The topics that the workers have seen it use. */
@@ -61,6 +63,7 @@ function writesOf({ config, isSink, usedTopics }: ConnectorFacts, readTopics: re
 function obstacleOf({
   canProve,
   hide,
+  isRehearsal,
   missingSource,
   name,
   notices,
@@ -68,7 +71,7 @@ function obstacleOf({
   target,
 }: ConnectorFacts): Obstacle | null {
   if (target !== "STARTED") return { state: "paused", reason: `It is ${target.toLowerCase()}.` };
-  if (statuses.some(({ trace }) => trace === rehearsalReason)) return { state: "paused", reason: rehearsalReason };
+  if (isRehearsal) return { state: "paused", reason: rehearsalReason };
   const failed = statuses.find(({ state }) => state === "FAILED");
   if (failed !== undefined)
     return { state: "stalled", reason: `It has failed: ${hide(failed.trace ?? "").split("\n")[0]}` };

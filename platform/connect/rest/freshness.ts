@@ -15,7 +15,7 @@ const tasksOf = ({ name, taskConfigs }: ConnectorEntry): TaskId[] =>
 
 /** What this worker knows of a connector. */
 function factsOf(
-  { plugins, worker }: RestParts,
+  { isRehearsal, plugins, worker }: RestParts,
   entry: ConnectorEntry,
   hide: (text: string) => string,
 ): ConnectorFacts {
@@ -28,6 +28,7 @@ function factsOf(
     name,
     config,
     target,
+    isRehearsal,
     isSink: plugins.connector(config["connector.class"] ?? "")?.type === "sink",
     guarantee: worker.runtime.guaranteeOf?.(entry),
     statuses,
