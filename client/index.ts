@@ -204,7 +204,7 @@ export {
 } from "./producer/producer.ts";
 export { type PreparedState, Transaction } from "./producer/transaction.ts";
 export { isExpiredProducer, TransactionError } from "./producer/transaction-error.ts";
-export type { TypedRecord } from "./producer/typed-records.ts";
+export type { OneOrList, TypedRecord } from "./producer/typed-records.ts";
 export {
   adminOptionsFromProperties,
   type ClientKind,
@@ -255,7 +255,7 @@ export {
   string,
   uuid,
 } from "./serde/serde.ts";
-export type { StandardSchema } from "./serde/standard-schema.ts";
+export type { SchemaWithInput, StandardSchema, Takes, Writable } from "./serde/standard-schema.ts";
 export { type Topic, type TopicSerdes, type TypedMessage, topic } from "./serde/topic.ts";
 export { list, type SerdeWrapping, wrapSerde } from "./serde/wrappers.ts";
 export type { AcknowledgementOutcome, ShareConsumerOptions } from "./share/options.ts";

@@ -55,10 +55,13 @@ export class Outbox<Transaction> {
     }
   }
 
-  /** Adds a record to the transaction. Rejects with CLIENT_INVALID_ARGUMENT if it does not fit the topic's schema. */
-  send<Key, Value>(transaction: Transaction, record: Omit<TypedRecord<Key, Value>, "partition">): Promise<void>;
   /** Adds a record of strings or bytes to the transaction. */
   send(transaction: Transaction, record: Omit<ProducerRecord, "partition">): Promise<void>;
+  /** Adds a record to the transaction. Rejects with CLIENT_INVALID_ARGUMENT if it does not fit the topic's schema. */
+  send<Key, Value, Written = Value>(
+    transaction: Transaction,
+    record: Omit<TypedRecord<Key, Value, Written>, "partition">,
+  ): Promise<void>;
   async send(transaction: Transaction, record: AnyRecord): Promise<void> {
     const inserted = this.#insert(transaction, record, this.#latest.get(transaction));
     this.#latest.set(transaction, inserted);

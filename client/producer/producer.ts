@@ -30,7 +30,7 @@ import { Sender } from "./sender.ts";
 import { type PreparedState, parsePreparedState, preparedStateText, Transaction } from "./transaction.ts";
 import { TransactionError } from "./transaction-error.ts";
 import type { TransactionManager } from "./transaction-manager.ts";
-import { type AnyRecord, hasTyped, isTyped, type TypedRecord, TypedSends } from "./typed-records.ts";
+import { type AnyRecord, hasTyped, isTyped, type OneOrList, type TypedRecord, TypedSends } from "./typed-records.ts";
 
 /** How long `close` may take. */
 export interface CloseOptions {
@@ -110,13 +110,21 @@ export class Producer implements AsyncDisposable {
 
   /** Resolves when the record is acknowledged as `acks` says; rejects with a KafkaError. With a callback the promise need not be awaited. */
   send(record: ProducerRecord, wait?: SendWait<RecordMetadata>): Promise<RecordMetadata>;
-  send<Key, Value>(record: TypedRecord<Key, Value>, wait?: SendWait<RecordMetadata>): Promise<RecordMetadata>;
+  send<Key, Value, Written = Value>(
+    record: TypedRecord<Key, Value, Written>,
+    wait?: SendWait<RecordMetadata>,
+  ): Promise<RecordMetadata>;
   /** Resolves when all records are acknowledged, with the results in the records' order. Rejects with a SendListError that has each record's result. */
   send(records: readonly ProducerRecord[], wait?: SendWait<RecordMetadata[]>): Promise<RecordMetadata[]>;
-  send<Key, Value>(
-    records: readonly TypedRecord<Key, Value>[],
+  send<Key, Value, Written = Value>(
+    records: readonly TypedRecord<Key, Value, Written>[],
     wait?: SendWait<RecordMetadata[]>,
   ): Promise<RecordMetadata[]>;
+  /** The compiler explains a wrong call by the last overload. With this one, it names the wrong field of a record or of a list. */
+  send<Key, Value, Written = Value>(
+    input: OneOrList<TypedRecord<Key, Value, Written>>,
+    wait?: SendOptions,
+  ): Promise<RecordMetadata | RecordMetadata[]>;
   send(
     input: AnyRecord | readonly AnyRecord[],
     wait?: SendOptions | Callback<never>,

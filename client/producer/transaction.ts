@@ -7,7 +7,7 @@ import type { WaitOptions } from "../base/waiting.ts";
 import type { CommittedOffset, GroupMetadata } from "../consumer/group/group-offsets.ts";
 import type { ProducerIdentity } from "./partition-queue.ts";
 import type { TransactionManager } from "./transaction-manager.ts";
-import type { AnyRecord, TypedRecord } from "./typed-records.ts";
+import type { AnyRecord, OneOrList, TypedRecord } from "./typed-records.ts";
 
 /** Identifies a prepared transaction. Store this text with the data that the transaction depends on. */
 export type PreparedState = string;
@@ -48,9 +48,13 @@ export class Transaction {
 
   /** Like `Producer.send`. You need not await the promise: the commit waits for the record, and fails if the record fails. */
   send(record: ProducerRecord): Promise<RecordMetadata>;
-  send<Key, Value>(record: TypedRecord<Key, Value>): Promise<RecordMetadata>;
+  send<Key, Value, Written = Value>(record: TypedRecord<Key, Value, Written>): Promise<RecordMetadata>;
   send(records: readonly ProducerRecord[]): Promise<RecordMetadata[]>;
-  send<Key, Value>(records: readonly TypedRecord<Key, Value>[]): Promise<RecordMetadata[]>;
+  send<Key, Value, Written = Value>(records: readonly TypedRecord<Key, Value, Written>[]): Promise<RecordMetadata[]>;
+  /** As in `Producer.send`, this overload makes the compiler name a wrong field. */
+  send<Key, Value, Written = Value>(
+    input: OneOrList<TypedRecord<Key, Value, Written>>,
+  ): Promise<RecordMetadata | RecordMetadata[]>;
   send(input: AnyRecord | readonly AnyRecord[]): Promise<RecordMetadata | RecordMetadata[]> {
     if (this.isEnded || this.#manager.isCommitSent) this.#manager.reportLateRecord();
     const sent: Promise<RecordMetadata | RecordMetadata[]> = this.isEnded

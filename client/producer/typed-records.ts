@@ -5,15 +5,19 @@ import { clientError, KafkaError } from "../base/errors.ts";
 import { type Bytes, joinHeaders, type ProducerRecord } from "../base/records.ts";
 import { thrownMessage, thrownText } from "../base/thrown.ts";
 import type { Serde, SerdeContext } from "../serde/serde.ts";
+import type { Takes } from "../serde/standard-schema.ts";
 import type { Topic } from "../serde/topic.ts";
 import type { SendCall } from "./calls.ts";
 
 /** A record of a typed topic. The compiler checks key and value against the topic's types. */
-export interface TypedRecord<Key, Value> extends Omit<ProducerRecord, "topic" | "key" | "value"> {
-  readonly topic: Topic<Key, Value>;
+export interface TypedRecord<Key, Value, Written = Value> extends Omit<ProducerRecord, "topic" | "key" | "value"> {
+  readonly topic: Topic<Key, Value> & Takes<Written>;
   readonly key?: NoInfer<Key> | null;
-  readonly value: NoInfer<Value>;
+  readonly value: NoInfer<Written>;
 }
+
+/** One item, or a list of them. */
+export type OneOrList<Item> = Item | readonly Item[];
 
 export type AnyRecord = ProducerRecord | TypedRecord<unknown, unknown>;
 

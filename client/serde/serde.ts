@@ -6,7 +6,8 @@
 
 import { withoutByteOrderMark } from "@blumfeld/core/base";
 import type { HeadersInput } from "../base/records.ts";
-import { type StandardSchema, validated } from "./standard-schema.ts";
+import { checkedJson } from "./checked-json.ts";
+import { type SchemaWithInput, type StandardSchema, type Takes, validated, type Writable } from "./standard-schema.ts";
 
 /** What a serde is told about the bytes that it writes or reads: their topic, and whether they are a key or a value. */
 export interface SerdeContext {
@@ -36,6 +37,8 @@ export interface Serde<Value> {
   prepareRead?(bytes: Buffer, context: SerdeContext, message: MessageHeaders): Promise<void> | null;
   /** Whether null (a tombstone) is a valid value. Default: null is refused. */
   readonly isNullable?: boolean;
+  /** The schema of `json(schema)`. `blum apply` registers it, so that SQL knows the topic's columns. */
+  readonly schema?: StandardSchema<unknown> | undefined;
 }
 
 /** Text as UTF-8, like Kafka's StringSerializer. */
@@ -58,8 +61,12 @@ export function bytes(): Serde<Uint8Array> {
 /**
  * JSON. Without `check`, nothing checks at run time that a record's value has the type `Value`. `check` is a Standard
  * Schema, such as one of Zod, or a function that gets the parsed value and returns it or throws.
- * A schema also checks writes. A function runs only on reads, because it may ask what only a reader can know.
+ * A schema also checks writes, and its output is what is stored. A function runs only on reads, because it may ask what
+ * only a reader can know.
  */
+export function json<Value, Input>(check: SchemaWithInput<Value, Input>): Serde<Value> & Takes<Writable<Value, Input>>;
+/** JSON, with or without a check. */
+export function json<Value>(check?: StandardSchema<Value> | ((parsed: unknown) => Value)): Serde<Value>;
 export function json<Value>(check?: StandardSchema<Value> | ((parsed: unknown) => Value)): Serde<Value> {
   const parse = (text: string): Value => {
     const parsed: unknown = JSON.parse(text);
@@ -67,15 +74,11 @@ export function json<Value>(check?: StandardSchema<Value> | ((parsed: unknown) =
     // The schemas of some libraries are functions too.
     return "~standard" in check ? validated(check, parsed) : check(parsed);
   };
-  const checksWrites = check !== undefined && "~standard" in check;
+  const schema = check !== undefined && "~standard" in check ? check : undefined;
   return {
     name: "json",
-    serialize(value) {
-      const text = JSON.stringify(value) ?? refuse("JSON", value);
-      // The schema gets what a reader will get, where NaN has become null and a Date a string.
-      if (checksWrites) parse(text);
-      return text;
-    },
+    ...(schema && { schema }),
+    serialize: (value) => (schema ? checkedJson(schema, value) : JSON.stringify(value)) ?? refuse("JSON", value),
     deserialize: (value) => parse(withoutByteOrderMark(value.toString("utf8"))),
   };
 }
@@ -198,7 +201,9 @@ export function uuid(): Serde<string> {
 }
 
 /** Returns the same serde with null as a further valid value, which is a tombstone in a compacted topic. */
-export function nullable<Value>(serde: Serde<Value>): Serde<Value | null> {
+export function nullable<Value, Written = Value>(
+  serde: Serde<Value> & Takes<Written>,
+): Serde<Value | null> & Takes<Written | null> {
   return { ...(serde as Serde<Value | null>), name: `nullable ${serde.name}`, isNullable: true };
 }
 

@@ -16,6 +16,19 @@ export interface StandardSchema<Value> {
   };
 }
 
+/** A schema that also declares the type of its input. */
+export type SchemaWithInput<Value, Input> = StandardSchema<Value> & {
+  readonly "~standard": { readonly types?: { readonly input: Input } | undefined };
+};
+
+/** What may be written with a schema: its input, in which a field with a default is optional, and its output. */
+export type Writable<Value, Input> = unknown extends Input ? Value : [Value] extends [Input] ? Input : Input | Value;
+
+/** Tells the compiler which values a serde or a topic takes. The property never exists. */
+export interface Takes<Written> {
+  readonly "~written"?: { readonly value: Written };
+}
+
 const shownIssuesMax = 5;
 
 /** Returns the schema's output for the value, or throws an error that names the invalid fields. */

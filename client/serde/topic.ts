@@ -11,7 +11,7 @@ import { clientError, KafkaError } from "../base/errors.ts";
 import { loggedOffset } from "../base/logged-offset.ts";
 import type { Message } from "../consumer/message.ts";
 import { json, type Serde, type SerdeContext, string } from "./serde.ts";
-import type { StandardSchema } from "./standard-schema.ts";
+import type { SchemaWithInput, StandardSchema, Takes, Writable } from "./standard-schema.ts";
 
 /** The serdes for a topic's keys and values. */
 export interface TopicSerdes<Key, Value> {
@@ -20,8 +20,18 @@ export interface TopicSerdes<Key, Value> {
 }
 
 /** A typed topic. If you give a single serde, it is for the values, and the keys are text. A schema stands for `json(schema)`. */
-export function topic<Value>(name: string, value: Serde<Value> | StandardSchema<Value>): Topic<string, Value>;
-export function topic<Key, Value>(name: string, serdes: TopicSerdes<Key, Value>): Topic<Key, Value>;
+export function topic<Value, Input>(
+  name: string,
+  value: SchemaWithInput<Value, Input>,
+): Topic<string, Value> & Takes<Writable<Value, Input>>;
+export function topic<Value, Written = Value>(
+  name: string,
+  value: (Serde<Value> & Takes<Written>) | StandardSchema<Value>,
+): Topic<string, Value> & Takes<Written>;
+export function topic<Key, Value, Written = Value>(
+  name: string,
+  serdes: TopicSerdes<Key, Value> & { readonly value: Takes<Written> },
+): Topic<Key, Value> & Takes<Written>;
 export function topic(
   name: string,
   serdes: Serde<unknown> | StandardSchema<unknown> | TopicSerdes<unknown, unknown>,
