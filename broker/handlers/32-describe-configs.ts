@@ -1,7 +1,7 @@
 // DescribeConfigs v1–4: settings of topics, brokers, the cluster (empty broker name), broker loggers, groups and client metrics, from this node's metadata and
 // settings. Secrets are always null. v3+ has documentation for topics, groups and client metrics, but not for brokers.
 import { clientMetricsDefaults, clientMetricsListNames, configResourceType } from "@blumfeld/core/controller";
-import { tableSetting, tableSettings, topicNameProblem } from "@blumfeld/core/model";
+import { growthSetting, hiddenSettings, tableSetting, tableSettings, topicNameProblem } from "@blumfeld/core/model";
 import {
   type BrokerSettings,
   type DescribedSetting,
@@ -57,7 +57,7 @@ function resultOf(resource: Resource, found: Found, configOf: (setting: Describe
 }
 
 const isAsked = (keys: readonly string[] | null, name: string): boolean =>
-  keys === null || keys.length === 0 || keys.includes(name);
+  keys === null || keys.length === 0 ? !hiddenSettings.includes(name) : keys.includes(name);
 
 /** Returns a function that converts a setting to the form that it has in the response. Many topics share an inherited setting, which is converted only once. */
 function describedConfigs({
@@ -125,10 +125,11 @@ function failure(errorCode: ErrorCode, errorMessage: string = errorOf(errorCode)
   return { errorCode, errorMessage };
 }
 
-/** A table's definition is needed to understand its records, so it has the permissions of the records. */
-function isAboutUsableTable({ authorizer }: Parts, context: Context, resource: Resource): boolean {
+/** A table's definition and a topic's growth are needed to understand its records, so they have the records' permissions. */
+function isAboutUsableRecords({ authorizer }: Parts, context: Context, resource: Resource): boolean {
   const keys = resource.configurationKeys ?? [];
-  if (!keys.includes(tableSetting) || !keys.every((key) => tableSettings.includes(key))) return false;
+  const isAboutTable = keys.includes(tableSetting) && keys.every((key) => tableSettings.includes(key));
+  if (!isAboutTable && keys.join() !== growthSetting) return false;
   return [AclOperation.Read, AclOperation.Write].some((operation) =>
     unnoted(authorizer).authorize(context, operation, ResourceType.Topic, resource.resourceName),
   );
@@ -140,7 +141,7 @@ function authorizationFailure(parts: Parts, context: Context, resource: Resource
     parts.authorizer.authorize(context, AclOperation.DescribeConfigs, type, name);
   switch (resourceType) {
     case configResourceType.topic:
-      if (isAboutUsableTable(parts, context, resource)) return null;
+      if (isAboutUsableRecords(parts, context, resource)) return null;
       return may(ResourceType.Topic, resourceName) ? null : failure(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
     case configResourceType.group:
       return may(ResourceType.Group, resourceName) ? null : failure(ErrorCode.GROUP_AUTHORIZATION_FAILED);

@@ -10,6 +10,7 @@
 //
 // Compressed batches are read and rewritten by core/compression (readBatchRecords, repackBatch).
 
+export * from "./bookkeeping-settings.ts";
 export * from "./cluster-role.ts";
 export * from "./commit-metadata.ts";
 export * from "./control-record.ts";
@@ -47,5 +48,6 @@ export { redeliveryTopic } from "./redelivery-topic.ts";
 export { repartitionJournalSuffix } from "./repartition-journal.ts";
 export * from "./table-definition.ts";
 export { replacedTimesNotice, TimestampLimits, topicAheadMsMax } from "./timestamp-limits.ts";
+export * from "./topic-growth.ts";
 export * from "./topic-name.ts";
 export * from "./topic-partition.ts";

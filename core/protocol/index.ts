@@ -28,5 +28,6 @@ export * from "./frame.ts";
 export * from "./generated/index.ts";
 export { metadataRecordTypes } from "./generated/metadata-records.ts";
 export * from "./murmur2.ts";
+export * from "./partitioners.ts";
 export * from "./principal.ts";
 export * from "./record-registry.ts";

@@ -25,6 +25,7 @@ export const checkSummaries: Readonly<Record<string, string>> = {
   schedules: "random schedules of groups, share groups and transactions",
   sim: "simulated quorums, clusters, lakes and Connect workers, and the bugs that are planted in them",
   soak: "the client's heap stays flat under a steady load",
+  "sql-edits": "random edits of a project, with kills and added partitions, against SQLite",
   "sql-files": "random CSV and JSON Lines files, as people save them",
   "sql-kills": "an SQL job loses nothing while it and its broker are paused and killed",
   "sql-restarts": "golden and random SQL queries with a restart at every record, and with the state on disk",

@@ -33,7 +33,11 @@ function blum(...args: string[]): Promise<BlumRun> {
 async function plan(text: string): Promise<string[]> {
   writeFileSync(file, text);
   const { code, out } = await blum("plan", file);
-  const lines = out.trimEnd().split("\n");
+  // The tests share one file and one cluster, so each has the leftovers of the others.
+  const lines = out
+    .replace(/^\? .*\n.*\n/gm, "")
+    .trimEnd()
+    .split("\n");
   expect(code).toBe(lines.length === 1 ? 0 : 3);
   process.exitCode = undefined;
   return lines.slice(0, -1);

@@ -1,6 +1,6 @@
 // `blum topic repartition`: copies a topic to another number of partitions, and says when its clients must switch.
 import { counted } from "@blumfeld/core/base";
-import type { PartitionerName } from "@blumfeld/operations/partitions/partitioners";
+import type { PartitionerName } from "@blumfeld/core/protocol";
 import type { Repartitioned } from "@blumfeld/operations/partitions/repartition";
 import { type ConnectionFlags, clientOptionsOf, withConnection } from "@blumfeld/terminal/connection/connection";
 import { parseWhole } from "@blumfeld/terminal/connection/flags";

@@ -1,8 +1,7 @@
 // `blum ksql apply` and `blum ksql rebuild`: show the server's plan for a script, and carry it out step by step.
 import { sleep } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
-import { type KsqlClient, KsqlFailure, type PlanStep } from "@blumfeld/ksql/client";
-import type { Assumed } from "@blumfeld/registry/assumed";
+import { type KsqlClient, KsqlFailure, type PlanContext, type PlanStep } from "@blumfeld/ksql/client";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, report } from "@blumfeld/terminal/io";
 import { plainText } from "@blumfeld/terminal/plain-text";
@@ -10,7 +9,7 @@ import { onlyAtTerminal, type ShowProgress, withProgress } from "../base/progres
 import { counted } from "../sql/result-text.ts";
 import { warn } from "../sql/run-statements.ts";
 import { readScript } from "../sql/script.ts";
-import type { ScriptPlan } from "../sql/script-plan.ts";
+import { actionText, type ScriptPlan } from "../sql/script-plan.ts";
 import type { Script } from "../sql/statement-failure.ts";
 import { progressText } from "./description-text.ts";
 import { ksqlFailure } from "./failure.ts";
@@ -23,20 +22,16 @@ export interface ApplyFlags extends ShellFlags {
   readonly dryRun?: boolean;
   readonly yes?: boolean;
   readonly allowLoss?: boolean;
-  readonly assumed?: Assumed;
 }
 
 const lookEveryMs = 500;
 /** A query that fails restarts by itself, and may well succeed then. */
 const failuresMax = 2;
 
-const actionTexts: Readonly<Record<PlanStep["action"], string>> = {
-  unchanged: "unchanged",
-  create: "create",
-  replace: "replace in place, for new records",
-  rebuild: "rebuild from the retained input, and swap",
-  drop: "drop",
-};
+function textOf({ action, reason, subject }: PlanStep): string {
+  if (action !== "rebuild") return actionText(action);
+  return subject.startsWith("table ") ? actionText("recompute", reason) : "rebuild from the retained input, and swap";
+}
 
 export async function runApply(io: CliIo, file: string, flags: ApplyFlags): Promise<void> {
   const script = await readScript(io, file);
@@ -44,20 +39,32 @@ export async function runApply(io: CliIo, file: string, flags: ApplyFlags): Prom
 }
 
 /** Asks the server for a script's plan. It prints and changes nothing. */
-export async function planKsqlScript(io: CliIo, file: string | Script, flags: ApplyFlags): Promise<ScriptPlan> {
+export async function planKsqlScript(
+  io: CliIo,
+  file: string | Script,
+  flags: ApplyFlags,
+  context: PlanContext = {},
+): Promise<ScriptPlan> {
   const script = typeof file === "string" ? await readScript(io, file) : file;
   const client = await clientOf(io, flags);
-  const steps = await stepsOf(client, { ...script, text: withoutContinuations(script.text) }, flags);
+  const earlier = context.earlier?.map(withoutContinuations);
+  const steps = await stepsOf(client, { ...script, text: withoutContinuations(script.text) }, flags, {
+    ...context,
+    earlier,
+  });
   const failures = await queryFailures(client);
   return {
-    steps: steps.map(({ action, queryId, statement, subject, warnings }) => ({
-      statement,
-      subject,
-      action,
-      text: actionTexts[action],
-      isChange: action !== "unchanged",
-      failure: failures.get(queryId ?? ""),
-      warnings,
+    steps: steps.map((step) => ({
+      form: step.isInsert === true ? "insert" : "definition",
+      queryName: step.queryName,
+      ids: step.runningIds ?? [],
+      fields: step.fields,
+      subject: step.subject,
+      action: step.action,
+      text: textOf(step),
+      isChange: step.action !== "unchanged",
+      failure: failures.get(step.queryId ?? ""),
+      warnings: step.warnings,
     })),
     needsYes: steps.some(needsYes),
     async apply() {
@@ -97,9 +104,14 @@ export async function runRebuild(io: CliIo, name: string, flags: ApplyFlags): Pr
 
 const needsYes = ({ action, warnings }: PlanStep): boolean => action === "drop" || warnings.length > 0;
 
-function stepsOf(client: KsqlClient, script: Script, flags: ApplyFlags): Promise<readonly PlanStep[]> {
+function stepsOf(
+  client: KsqlClient,
+  script: Script,
+  flags: ApplyFlags,
+  { assumed, ...context }: PlanContext = {},
+): Promise<readonly PlanStep[]> {
   if (flags.allowLoss === true) client.properties.set("blumfeld.ksql.rebuild.allow.loss", "true");
-  return client.plan(script.text, undefined, flags.assumed).catch((error: unknown) => {
+  return client.plan(script.text, undefined, assumed, context).catch((error: unknown) => {
     // A message with a place counts its lines from the script's beginning.
     const refused = error instanceof KsqlFailure && !/^line \d/.test(error.message) ? error.statementText : null;
     const start = Math.max(0, script.text.indexOf(refused?.replace(/;$/, "").trim() ?? ""));
@@ -109,7 +121,7 @@ function stepsOf(client: KsqlClient, script: Script, flags: ApplyFlags): Promise
 
 async function apply(io: CliIo, client: KsqlClient, script: Script, flags: ApplyFlags): Promise<void> {
   const steps = await stepsOf(client, script, flags);
-  const rows = steps.map(({ action, subject }) => [subject, actionTexts[action]]);
+  const rows = steps.map((step) => [step.subject, textOf(step)]);
   if (flags.json !== true) io.out(`${table(["what", "plan"], rows)}\n\n`);
   for (const warning of steps.flatMap(({ warnings }) => warnings)) warn(io, warning);
   const isApplied = flags.dryRun !== true && (!steps.some(needsYes) || flags.yes === true);

@@ -6,6 +6,7 @@ import {
   pathOf,
   type ShownStatus,
 } from "@blumfeld/connect/client";
+import { projectSetting } from "@blumfeld/core/model";
 import { hintWord } from "@blumfeld/host/system";
 import type { DesiredConnector } from "@blumfeld/operations/desired/desired-state";
 import type { PlannedChange } from "@blumfeld/operations/desired/planned-change";
@@ -43,10 +44,18 @@ export async function connectorChanges(
   for (const { kind, name, wanted } of entries.filter((entry) => entry.wanted !== "absent")) {
     const read = () =>
       typeof wanted === "string" ? onlyRelayOf(name, wanted, relays) : connectorOf(project, name, wanted);
-    changes.push(...(await orObstacle(kind, name, () => connectorChange(worker, kind, read(), tasks))));
+    changes.push(
+      ...(await orObstacle(kind, name, () => connectorChange(worker, kind, ofProject(read(), project), tasks))),
+    );
   }
   return changes;
 }
+
+/** By this setting, a later plan finds the connectors that the project no longer declares. */
+const ofProject = (connector: ConnectorFile, { name }: Project): ConnectorFile => ({
+  ...connector,
+  config: { ...connector.config, [projectSetting]: name },
+});
 
 function connectorOf(project: Project, name: string, wanted: DesiredConnector): ConnectorFile {
   const connector =
@@ -124,7 +133,7 @@ export async function connectorChange(
   const after = comparable(config);
   // Only the names are shown, because a value may be a password.
   const changed = Object.keys({ ...stored, ...config })
-    .filter((setting) => setting !== "name" && before[setting] !== after[setting])
+    .filter((setting) => setting !== "name" && setting !== projectSetting && before[setting] !== after[setting])
     .map((setting) => (setting in config ? setting : `without ${setting}`));
   if (stored !== null && changed.length === 0) return failureOf(worker, kind, name);
   const errors = await configErrors(worker, connector, "it", tasks.count);

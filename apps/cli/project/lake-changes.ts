@@ -1,5 +1,6 @@
 // Finds the lake tables of a project whose connectors are missing or differ. They are those of `blum lake add TOPIC`.
 import { type Admin, describeTable } from "@blumfeld/client";
+import { projectSetting } from "@blumfeld/core/model";
 import { systemTimers } from "@blumfeld/host/process";
 import type { DesiredTable } from "@blumfeld/operations/desired/desired-state";
 import type { PlannedChange } from "@blumfeld/operations/desired/planned-change";
@@ -41,7 +42,10 @@ export async function lakeChanges(
       const declared = project.topics.get(topic);
       if (declared === "absent" || (declared === undefined && !existing.has(topic)))
         throw new CliFailure(`there will be no topic ${topic}`, "declare it under topics");
-      const flags = { ...planning.flags, ...addFlagsOf(table) };
+      const flags = {
+        ...planning.flags,
+        ...addFlagsOf({ ...table, set: { ...table.set, [projectSetting]: project.name } }),
+      };
       const ofRecords = existing.has(topic) ? await samplerOf(io, topic, flags) : null;
       // The same file must not change a table that has rows, only because its topic has other records today.
       const stored = await storedConfig(await clientOf(io, flags), sinkNameOf(name));

@@ -1,4 +1,6 @@
 // Prints the changes of `blum plan` and `blum apply`.
+import { counted } from "@blumfeld/core/base";
+import type { Leftover } from "@blumfeld/operations/desired/leftovers";
 import type { PlannedChange } from "@blumfeld/operations/desired/planned-change";
 import { colors } from "@blumfeld/terminal/colors";
 import type { ConnectionFlags } from "@blumfeld/terminal/connection/connection";
@@ -20,6 +22,9 @@ function changeText({ action, details, kind, name, obstacle, warnings = [] }: Pl
   return lines.join("    ");
 }
 
+const leftoverText = ({ kind, name, removal, text }: Leftover): string =>
+  `${colors.yellow("?")} ${kind} ${plainText(`${name}: ${text}`)}\n    to remove it, ${plainText(removal)}\n`;
+
 export function printChanges(io: CliIo, flags: ConnectionFlags, all: readonly PlannedChange[], ending: string): void {
   const changes = shownChanges(all);
   const facts = changes.map(({ action, details, kind, name, obstacle = null, warnings = [] }) => ({
@@ -34,13 +39,12 @@ export function printChanges(io: CliIo, flags: ConnectionFlags, all: readonly Pl
   const failed = failures
     .map(({ kind, name, text }) => `${colors.red("!")} ${kind} ${plainText(`${name}: ${text}`)}\n`)
     .join("");
-  const unchanged =
-    failed === ""
-      ? "the cluster matches the file\n"
-      : `${failed}nothing differs from the file, but not everything runs\n`;
-  report(io, flags, { changes: facts, ...(failures.length > 0 && { failures }) }, () =>
-    changes.length === 0
-      ? unchanged
-      : `${failed}${changes.map(changeText).join("")}${changes.length} ${changes.length === 1 ? "change" : "changes"} ${ending}\n`,
+  const leftovers = all.flatMap(({ leftover }) => leftover ?? []);
+  const matches = `the cluster matches the file${leftovers.length > 0 ? ", and also has what is marked with ?" : ""}`;
+  const unchanged = failed === "" ? matches : "nothing differs from the file, but not everything runs";
+  const summary = changes.length === 0 ? unchanged : `${counted(changes.length, "change")} ${ending}`;
+  const more = { ...(failures.length > 0 && { failures }), ...(leftovers.length > 0 && { leftovers }) };
+  report(io, flags, { changes: facts, ...more }, () =>
+    [failed, ...changes.map(changeText), ...leftovers.map(leftoverText), `${summary}\n`].join(""),
   );
 }

@@ -22,6 +22,7 @@ async function apply(ofTopics: Changes, ofConnectors: Changes, flags = {}, file 
   };
   const cluster = {
     withAdmin: vi.fn().mockImplementation((_io, _flags, work) => work(admin)),
+    brokerLeftovers: async () => [],
     topicChanges: async () => changes("topic", ofTopics),
     serviceChanges: vi.fn(async () => changes("connector", ofConnectors)),
   };
@@ -42,12 +43,11 @@ test("connectors are deleted before topics change, and created afterwards", asyn
   expect(out).toContain("3 changes made\n");
 });
 
-test("a file with only the brokers' settings calls no service", async () => {
+test("a file may have only the settings of brokers and groups", async () => {
   const file =
     "{ brokers: { default: { log.retention.ms: 5 } }, groups: { billing: { consumer.session.timeout.ms: 50000 } } }";
-  const { cluster, out } = await apply({}, {}, {}, file);
+  const { out } = await apply({}, {}, {}, file);
   expect(out).toMatch(/broker default .*group billing /s);
-  expect(cluster.serviceChanges).not.toHaveBeenCalled();
 });
 
 test("the permissions to grant are not confused with those to revoke", async () => {
@@ -55,7 +55,9 @@ test("the permissions to grant are not confused with those to revoke", async () 
   const describeAcls = async () => aclsOf(acls.absentAcls[0]!);
   const admin = { describeCluster: async () => ({ authorizedOperations: null }), describeAcls };
   const project = { ...parseDesiredState("topics: {}", "blum.yaml"), ...acls };
-  const changes = await planProject({ io: {}, project } as never, admin as never);
+  const nothing = async () => [];
+  const cluster = { brokerLeftovers: nothing, serviceChanges: nothing, topicChanges: nothing };
+  const changes = await planProject({ io: {}, project } as never, admin as never, cluster as never);
   expect(changes).toMatchObject([
     { action: "create", name: expect.stringContaining("granted") },
     { action: "delete", name: expect.stringContaining("revoked") },

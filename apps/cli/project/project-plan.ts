@@ -2,7 +2,8 @@
 // between the files and the servers, so the next run finishes one that was interrupted.
 import type { Admin } from "@blumfeld/client";
 import { aclChanges, quotaChanges, userChanges } from "@blumfeld/operations/desired/access-changes";
-import type { PlannedChange } from "@blumfeld/operations/desired/planned-change";
+import { brokerLeftovers } from "@blumfeld/operations/desired/leftovers";
+import { asUnchanged, type PlannedChange } from "@blumfeld/operations/desired/planned-change";
 import { settingChanges } from "@blumfeld/operations/desired/setting-changes";
 import { teamChanges } from "@blumfeld/operations/desired/team-changes";
 import { topicChanges } from "@blumfeld/operations/desired/topic-changes";
@@ -11,20 +12,20 @@ import { withAdmin } from "@blumfeld/terminal/connection/connection";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { failureText } from "./obstacle.ts";
 import { printChanges, shownChanges, warningLine } from "./plan-text.ts";
-import { type Planning, servicesOf } from "./project.ts";
+import type { Planning } from "./project.ts";
 
-/** The code for the services is large, so it is loaded only for a project that uses them. */
+/** The code for the services is large, so it is not loaded with the command line. */
 async function serviceChanges(planning: Planning, admin: Admin, ofBrokers: PlannedChange[]): Promise<PlannedChange[]> {
   return (await import("./service-changes.ts")).serviceChanges(planning, admin, ofBrokers);
 }
 
-const overNetwork = { serviceChanges, topicChanges, withAdmin };
+const overNetwork = { brokerLeftovers, serviceChanges, topicChanges, withAdmin };
 
 /** Returns the validated changes, in the order in which they have to be made. */
 export async function planProject(planning: Planning, admin: Admin, cluster = overNetwork): Promise<PlannedChange[]> {
   const { io, project } = planning;
   const lists = await Promise.all([
-    cluster.topicChanges(admin, project.topics),
+    cluster.topicChanges(admin, project.topics, project.name),
     settingChanges(admin, "broker", project.brokers),
     settingChanges(admin, "group", project.groups),
     userChanges(admin, project.users, io.environment),
@@ -33,14 +34,17 @@ export async function planProject(planning: Planning, admin: Admin, cluster = ov
     quotaChanges(admin, project.quotas),
   ]);
   const ofBrokers = lists.flat();
-  if (servicesOf(project).length === 0) return await validated(admin, ofBrokers);
-  const ofServices = await cluster.serviceChanges(planning, admin, ofBrokers);
+  const [ofServices, leftovers] = await Promise.all([
+    cluster.serviceChanges(planning, admin, ofBrokers),
+    cluster.brokerLeftovers(admin, project, project.name),
+  ]);
   // A connector is deleted before its topics, which it would create again otherwise.
   const deletions = ofServices.filter(({ action }) => action === "delete");
   return [
     ...deletions,
     ...(await validated(admin, deletions.length === 0 ? ofBrokers : ofBrokers.map(withoutAttempt))),
     ...ofServices.filter(({ action }) => action !== "delete"),
+    ...leftovers.map(asUnchanged),
   ];
 }
 

@@ -24,6 +24,7 @@ async function plan(...paths: string[]) {
   writeFiles(folder, { ...files, "blum.yaml": JSON.stringify({ schemas: paths }) });
   const registry = {
     resolve: async () => [],
+    version: async () => ({ type: "AVRO", text, references: [] }),
     versions: async (subject: string) => (subject in verdicts ? [1] : []),
     async checkWritable(subject: string) {
       if (subject === "foreign") throw new Error("not permitted");

@@ -1,39 +1,57 @@
 // Finds the schema files of a project that the registry does not have yet.
-import type { PlannedChange } from "@blumfeld/operations/desired/planned-change";
+
 import type { AssumedSchema } from "@blumfeld/registry/assumed";
+import type { RegistryClient } from "@blumfeld/registry/client";
+import { fieldPathsOf } from "@blumfeld/sql/schema-columns";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { Registration } from "../schema/registration.ts";
 import { registryOf } from "../schema/registry-connection.ts";
 import { readSchemaFiles } from "../schema/schema-file.ts";
-import { withUsedFiles } from "../schema/used-files.ts";
+import { isModule, readTopicModule } from "../schema/topic-module.ts";
+import { type LinkedFile, withUsedFiles } from "../schema/used-files.ts";
+import type { SchemaChange } from "./column-checks.ts";
 import { orObstacle } from "./obstacle.ts";
 import { type Planning, pathIn } from "./project.ts";
 
 /** Also returns the schemas that the changes will register. */
 export async function schemaChanges({ flags, io, project }: Planning, connect = registryOf) {
-  const changes: PlannedChange[] = [];
+  const changes: SchemaChange[] = [];
   const schemas: AssumedSchema[] = [];
   if (project.schemas.length === 0) return { changes, schemas };
   // A variable that is left in the shell must not lead a deployment to another cluster's registry.
   const registry = await connect(io, flags, false);
-  const files = await withUsedFiles(readSchemaFiles(project.schemas.map((path) => pathIn(project, path))), registry);
+  const paths = project.schemas.map((path) => pathIn(project, path));
+  const others = paths.filter((path) => !isModule(path));
+  const ofModules = await Promise.all(paths.filter(isModule).map(readTopicModule));
+  const files = await withUsedFiles(
+    [...(others.length > 0 ? readSchemaFiles(others) : []), ...ofModules.flat()],
+    registry,
+  );
   const registration = new Registration(registry, files);
   for (const file of files) {
     const { subject, text, type } = file;
+    let lostFields: readonly string[] = [];
     const planned = await orObstacle("schema", subject, async () => {
       const first = files.find((one) => one.subject === subject)!;
       if (first !== file) throw new CliFailure(`both ${first.path} and ${file.path} are for this subject`, "keep one");
       const { differences, version, warnings } = await registration.check(file);
       if (version !== null) return [];
+      const action = (await registry.versions(subject)).length === 0 ? "create" : "change";
+      if (action === "change") lostFields = await lostFieldsOf(file, registry);
       if (differences.length > 0)
         throw new CliFailure(differences.map(({ description, remedy }) => `${description} → ${remedy}`).join("\n"));
       await registration.checkWritable(file);
       schemas.push({ subject, text, type, references: await file.resolved() });
-      const action = (await registry.versions(subject)).length === 0 ? "create" : "change";
       const make = async (): Promise<void> => void (await registration.register(file));
       return [{ action, kind: "schema", name: subject, details: [type], warnings, make }];
     });
-    changes.push(...planned);
+    changes.push(...planned.map((change) => ({ ...change, lostFields })));
   }
   return { changes, schemas };
+}
+
+async function lostFieldsOf(file: LinkedFile, registry: RegistryClient): Promise<string[]> {
+  const { references, text, type } = await registry.version(file.subject, "latest");
+  const kept = new Set(fieldPathsOf(file.type, file.text, await file.resolved()));
+  return fieldPathsOf(type, text, await registry.resolve(references)).filter((path) => !kept.has(path));
 }

@@ -1,15 +1,19 @@
 // Plans the parts of a project that the services hold, each after those that it may use.
+
 import type { Admin } from "@blumfeld/client";
-import type { PlannedChange } from "@blumfeld/operations/desired/planned-change";
+import { isLoopback } from "@blumfeld/core/settings";
+import { asUnchanged, type PlannedChange } from "@blumfeld/operations/desired/planned-change";
 import type { AssumedTopic } from "@blumfeld/registry/assumed";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { exitCode } from "@blumfeld/terminal/io";
-import { sinkNameOf, tableNameOf } from "../lake/topic-routes.ts";
+import { withColumnChecks } from "./column-checks.ts";
 import { connectorChanges } from "./connector-changes.ts";
 import { lakeChanges } from "./lake-changes.ts";
-import type { Planning, Project } from "./project.ts";
+import { connectorNamesOf, type Planning, type Project } from "./project.ts";
+import { runningWork } from "./running-work.ts";
 import { schemaChanges } from "./schema-changes.ts";
 import { scriptChanges } from "./script-changes.ts";
+import { serviceLeftovers } from "./service-leftovers.ts";
 
 export async function serviceChanges(
   planning: Planning,
@@ -21,19 +25,27 @@ export async function serviceChanges(
   const assumed = { schemas, topics: await assumedTopics(planning.project, admin, ofBrokers) };
   const tasks = { count: 0 };
   const ofConnectors = connectorChanges(planning, tasks);
-  const lists = await Promise.all([
+  const [work, connectors, ksql, sql, lake] = await Promise.all([
+    isLocal(admin).then((isHere) => runningWork(planning, isHere)),
     ofConnectors,
     scriptChanges(planning, "ksql", assumed),
     scriptChanges(planning, "sql", assumed),
     ofConnectors.then(() => lakeChanges(planning, admin, schemas, tasks)),
   ]);
-  return [...changes, ...lists.flat()];
+  const steps = { ksql: ksql.steps, sql: sql.steps };
+  const leftovers = serviceLeftovers(planning, work, steps);
+  const ofSchemas = withColumnChecks(changes, work, steps);
+  return [...ofSchemas, ...connectors, ...ksql.changes, ...sql.changes, ...lake, ...leftovers.map(asUnchanged)];
 }
 
+/** Only the services of a cluster on this machine may be at their default addresses. */
+const isLocal = async (admin: Admin): Promise<boolean> =>
+  (await admin.describeCluster()).nodes.every(({ host }) => isLoopback(host));
+
 /** Two entries for one connector would overwrite each other in every run. */
-function requireDistinctConnectors({ connectors, file, lake, outbox }: Project): void {
-  const sinks = [...lake].map(([topic, { table }]) => sinkNameOf(tableNameOf(topic, table)));
-  const names = [...connectors.keys(), ...outbox.keys(), ...sinks];
+function requireDistinctConnectors(project: Project): void {
+  const { file } = project;
+  const names = connectorNamesOf(project);
   const repeated = names.find((name, index) => names.indexOf(name) !== index);
   if (repeated !== undefined)
     throw new CliFailure(`${file}: two entries need the connector ${repeated}`, "rename one of them", exitCode.usage);

@@ -9,8 +9,6 @@ export interface Script {
   /** The name of the script's file. Null: the script is an argument of the command. */
   readonly file: string | null;
   readonly text: string;
-  /** How many lines at the beginning of `text` come from other files. */
-  readonly preludeLineCount?: number;
 }
 
 /** Where a statement stands: its script, and the index there of its first character. */
@@ -28,9 +26,8 @@ export function statementFailure(statement: string, error: unknown, origin?: Ori
   const before = linesOf(script.text.slice(0, start));
   const at = error instanceof SqlError ? error.at : null;
   const line = before.length + (at?.line ?? 1) - 1;
-  const lineInFile = line - (origin?.script.preludeLineCount ?? 0);
   // A message may quote the value of a record.
-  const message = plainText(`${script.file === null ? "" : `${script.file}, line ${lineInFile}: `}${error.message}`, {
+  const message = plainText(`${script.file === null ? "" : `${script.file}, line ${line}: `}${error.message}`, {
     lines: true,
   });
   if (error instanceof GatewayFailure) return new CliFailure(message, error.nextStep || null);
@@ -40,7 +37,7 @@ export function statementFailure(statement: string, error: unknown, origin?: Ori
   const text = (linesOf(script.text)[line - 1] ?? "").replaceAll("\t", " ");
   const indent = widthOf(plainText(text.slice(0, column - 1).padEnd(column - 1)));
   const length = widthOf(plainText(text.slice(column - 1, at.endLine === at.line ? at.endColumn + shift : undefined)));
-  const margin = `${lineInFile} | `;
+  const margin = `${line} | `;
   const mark = `${" ".repeat(margin.length + indent)}${"^".repeat(Math.max(length, 1))}`;
   return new CliFailure(`${message}\n${margin}${plainText(text)}\n${mark}`);
 }

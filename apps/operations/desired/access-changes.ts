@@ -9,6 +9,9 @@ import type { PlannedChange } from "./planned-change.ts";
 
 const iterationsDefault = 4096;
 
+/** Also makes an ACL that could not be created, because the cluster may have one. */
+export const anyAcl: typeof newAcl = (resource, rest) => ({ ...stored(patternOf(resource)), ...rest });
+
 /** Parses ACLs in the form `allow User:alice read,describe topic:orders [from HOST]`. */
 export function aclsOf(text: string, aclOf = newAcl): Acl[] {
   const match = /^(allow|deny)\s+(\S+)\s+(\S+)\s+(\S+|(?:file|mqtt-topic):.+?)(?:\s+from\s+(\S+))?$/.exec(text.trim());
@@ -29,7 +32,7 @@ export function aclsOf(text: string, aclOf = newAcl): Acl[] {
   );
 }
 
-function aclText(acl: Acl): string {
+export function aclText(acl: Acl): string {
   const from = acl.host === "*" ? "" : ` from ${acl.host}`;
   return `${acl.permission} ${acl.principal} ${acl.operation} ${resourceText(acl)}${from}`;
 }
@@ -42,7 +45,6 @@ export async function aclChanges(
   if (wanted.length === 0 && absent.length === 0) return [];
   const there = new Set((await admin.describeAcls()).map(aclText));
   const created = wanted.flatMap((text) => aclsOf(text)).filter((acl) => !there.has(aclText(acl)));
-  const anyAcl: typeof newAcl = (resource, rest) => ({ ...stored(patternOf(resource)), ...rest });
   const deleted = absent.flatMap((text) => aclsOf(text, anyAcl)).filter((acl) => there.has(aclText(acl)));
   return [
     ...created.map((acl): PlannedChange => {
@@ -90,16 +92,17 @@ export async function userChanges(
   });
 }
 
+export const quotaName = (entity: DesiredQuota["entity"]): string =>
+  (["user", "clientId", "ip"] as const)
+    .filter((kind) => entity[kind] !== undefined)
+    .map((kind) => `${kind} ${entity[kind] ?? "(default)"}`)
+    .join(", ");
+
 export async function quotaChanges(admin: Admin, wanted: readonly DesiredQuota[]): Promise<PlannedChange[]> {
   if (wanted.length === 0) return [];
-  const nameOf = (entity: DesiredQuota["entity"]): string =>
-    (["user", "clientId", "ip"] as const)
-      .filter((kind) => entity[kind] !== undefined)
-      .map((kind) => `${kind} ${entity[kind] ?? "(default)"}`)
-      .join(", ");
-  const there = new Map((await admin.describeQuotas()).map(({ entity, values }) => [nameOf(entity), values]));
+  const there = new Map((await admin.describeQuotas()).map(({ entity, values }) => [quotaName(entity), values]));
   return wanted.flatMap(({ entity, values }): PlannedChange[] => {
-    const name = nameOf(entity);
+    const name = quotaName(entity);
     const has = there.get(name) ?? {};
     const changed = Object.entries(values).filter(([quota, value]) => (has[quota] ?? null) !== value);
     if (changed.length === 0) return [];

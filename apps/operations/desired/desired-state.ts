@@ -1,6 +1,7 @@
 // The desired state of a cluster, read from a YAML file. Resources that the file does not name are ignored, and only those that it calls absent are deleted.
 
 import { mebibyte } from "@blumfeld/core/base";
+import { hiddenSettings } from "@blumfeld/core/model";
 import { parseDocument, visit } from "yaml";
 import { memberPrincipal, type Team } from "../access/team.ts";
 import { OperationFailure } from "../base/failure.ts";
@@ -43,6 +44,8 @@ export interface DesiredTable {
 export type Absent = "absent";
 
 export interface DesiredState {
+  /** The name with which the project marks what it makes. Missing if the file gives none. */
+  readonly name?: string;
   readonly topics: ReadonlyMap<string, DesiredTopic | Absent>;
   /** The settings of each broker by its id. Those under the key "default" apply to all brokers. */
   readonly brokers: ReadonlyMap<string, Settings>;
@@ -84,6 +87,7 @@ const sections = [
   "sql",
   "lake",
   "workers",
+  "name",
 ] as const;
 const entityNames = ["user", "clientId", "ip"] as const;
 const fileBytesMax = 16 * mebibyte;
@@ -109,7 +113,13 @@ export function parseDesiredState(text: string, file: string): DesiredState {
   });
   const reader = new Reader(fail);
   const root = reader.record(document.toJS({ maxAliasCount: 100 }) ?? {}, "the file", sections);
+  const { name } = root;
+  if (name !== undefined && (typeof name !== "string" || !/^[\w./-]{1,200}$/.test(name)))
+    fail(
+      `name is ${JSON.stringify(name)}, and should be a word of up to 200 letters, digits and the characters _ . / -`,
+    );
   return {
+    ...(typeof name === "string" && { name }),
     topics: reader.each(root.topics, "topics", (value, at) => (value === "absent" ? value : reader.topic(value, at))),
     brokers: reader.each(root.brokers, "brokers", (value, at) => reader.settings(value, at)),
     groups: reader.each(root.groups, "groups", (value, at) => reader.settings(value, at)),
@@ -172,6 +182,8 @@ class Reader {
       "replicationFactor",
       "configs",
     ]);
+    const hidden = hiddenSettings.find((name) => name in Object(configs));
+    if (hidden !== undefined) this.#fail(`${at}.configs has ${hidden}, which only \`blum topic alter\` can set`);
     return {
       ...(partitions === undefined ? {} : { partitions: this.#count(partitions, `${at}.partitions`) }),
       ...(replicationFactor === undefined

@@ -1,5 +1,6 @@
 // One difference between the desired state and the cluster.
 import type { Admin } from "@blumfeld/client";
+import type { Leftover } from "./leftovers.ts";
 
 export interface PlannedChange {
   readonly action: "create" | "change" | "delete";
@@ -20,7 +21,19 @@ export interface PlannedChange {
   readonly failures?: readonly string[];
   /** Set for what matches its server. It is not shown as a change, but `make` still waits for an unfinished rebuild. */
   readonly isUnchanged?: boolean;
+  /** Set for what the file does not declare. It is only named. */
+  readonly leftover?: Leftover;
   /** Rejects if the cluster would refuse the change. Changes nothing. */
   validate?(admin: Admin): Promise<void>;
   make(admin: Admin, warn?: (warning: string) => void): Promise<void>;
 }
+
+export const asUnchanged = (leftover: Leftover): PlannedChange => ({
+  action: "change",
+  kind: leftover.kind,
+  name: leftover.name,
+  details: [],
+  isUnchanged: true,
+  leftover,
+  make: () => Promise.resolve(),
+});

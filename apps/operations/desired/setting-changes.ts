@@ -11,6 +11,14 @@ const ownSources: Partial<Record<ConfigResourceType, readonly ConfigSource[]>> =
   group: ["group"],
 };
 
+export const isOwn = (type: ConfigResourceType, { source }: ConfigEntry): boolean => ownSources[type]!.includes(source);
+
+/** The resource that a name in the file stands for. */
+export const resourceOf = (type: ConfigResourceType, name: string) => ({
+  type,
+  name: type === "broker" && name === "default" ? "" : name,
+});
+
 interface Difference {
   readonly name: string;
   readonly from: string | null;
@@ -32,11 +40,11 @@ function isSame(one: string | null, other: string): boolean {
 export function differences(type: ConfigResourceType, entries: readonly ConfigEntry[], wanted: Settings): Difference[] {
   return Object.entries(wanted).flatMap(([name, to]): Difference[] => {
     const entry = entries.find((one) => one.name === name);
-    const isOwn = entry !== undefined && ownSources[type]!.includes(entry.source);
-    if (to === null) return isOwn ? [{ name, from: entry.value, to }] : [];
+    const isSet = entry !== undefined && isOwn(type, entry);
+    if (to === null) return isSet ? [{ name, from: entry.value, to }] : [];
     // If the file's value equals today's default, set it for the resource anyway, because the default may change.
-    if (isOwn && isSame(entry.value, to)) return [];
-    return [{ name, from: isOwn ? entry.value : null, to }];
+    if (isSet && isSame(entry.value, to)) return [];
+    return [{ name, from: isSet ? entry.value : null, to }];
   });
 }
 
@@ -67,10 +75,7 @@ export async function settingChanges(
   wanted: ReadonlyMap<string, Settings>,
 ): Promise<PlannedChange[]> {
   if (wanted.size === 0) return [];
-  const names = [...wanted.keys()].map((name) => ({
-    name,
-    resource: type === "broker" && name === "default" ? "" : name,
-  }));
+  const names = [...wanted.keys()].map((name) => ({ name, resource: resourceOf(type, name).name }));
   const described = await admin.describeConfigs(names.map(({ resource }) => ({ type, name: resource })));
   return names.flatMap(({ name, resource }, at): PlannedChange[] => {
     const { entries, error } = described[at]!;

@@ -1,8 +1,8 @@
 // Finds the topics that have to be created, deleted or changed so that the cluster is in the desired state.
 
-import type { Admin, TopicDescription } from "@blumfeld/client";
+import { type Admin, KafkaError, type TopicDescription } from "@blumfeld/client";
 import { counted } from "@blumfeld/core/base";
-import { followsSetting } from "@blumfeld/core/model";
+import { followsSetting, projectSetting } from "@blumfeld/core/model";
 import { throwRefused } from "../base/refused-items.ts";
 import { addPartitions, growthWarnings } from "../partitions/growth.ts";
 import type { Absent, DesiredTopic } from "./desired-state.ts";
@@ -14,9 +14,11 @@ import { isPermitted } from "./validation.ts";
 const followedPattern = /^(cluster|promoting):/;
 const followingObstacle = "the topic follows another cluster; change it there, or promote it first";
 
+/** New topics get the name of the `project`, by which a later plan finds those that it no longer declares. */
 export async function topicChanges(
   admin: Admin,
   wanted: ReadonlyMap<string, DesiredTopic | Absent>,
+  project?: string,
 ): Promise<PlannedChange[]> {
   if (wanted.size === 0) return [];
   const there = new Set((await admin.listTopics()).map(({ name }) => name));
@@ -29,7 +31,7 @@ export async function topicChanges(
   const changes = [...wanted].flatMap(([name, topic]): PlannedChange[] => {
     const at = known.indexOf(name);
     if (topic === "absent") return at < 0 ? [] : [deletion(topics[at]!)];
-    if (at < 0) return [creation(name, topic)];
+    if (at < 0) return [creation(name, topic, project)];
     const described = topics[at]!;
     const { entries } = configs[at]!;
     if (described.error !== null) throw described.error;
@@ -67,7 +69,11 @@ function deletion({ authorizedOperations, name }: TopicDescription): PlannedChan
   return { action: "delete", kind: "topic", name, details: ["with all its records"], make, mayBeDenied };
 }
 
-function creation(name: string, { configs, partitions, replicationFactor }: DesiredTopic): PlannedChange {
+function creation(
+  name: string,
+  { configs, partitions, replicationFactor }: DesiredTopic,
+  project?: string,
+): PlannedChange {
   const set = Object.entries(configs).filter((pair): pair is [string, string] => pair[1] !== null);
   const shape = {
     ...(partitions === undefined ? {} : { partitions }),
@@ -80,7 +86,12 @@ function creation(name: string, { configs, partitions, replicationFactor }: Desi
   ];
   const topic = { name, ...shape, configs: Object.fromEntries(set) };
   const make = async (admin: Admin): Promise<void> => {
-    await admin.createTopic(topic);
+    const label = project !== undefined && { [projectSetting]: project };
+    await admin.createTopic({ ...topic, configs: { ...topic.configs, ...label } }).catch((error: unknown) => {
+      // Apache Kafka and earlier releases do not have the setting.
+      if (error instanceof KafkaError && error.code === "INVALID_CONFIG") return admin.createTopic(topic);
+      throw error;
+    });
   };
   const validate = async (admin: Admin): Promise<void> =>
     throwRefused(await admin.createTopics([topic], { validateOnly: true }));

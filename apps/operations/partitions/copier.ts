@@ -1,9 +1,9 @@
 // Copies records to the partitions of their keys. Each transaction also stores how far the copy has got.
 import type { Admin, ClientOptions, Producer, ProducerRecord, RecordMetadata } from "@blumfeld/client";
 import { assert } from "@blumfeld/core/base";
+import { fits, partitioners } from "@blumfeld/core/protocol";
 import { OperationFailure } from "../base/failure.ts";
 import { type Entries, journalName, journalRecords, type Progress } from "./journal.ts";
-import { fits, partitioners } from "./partitioners.ts";
 import { batchesIn, recordIn } from "./ranges.ts";
 import { type Offsets, type SizedTopic, topicOffsets } from "./topic-offsets.ts";
 

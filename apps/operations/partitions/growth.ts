@@ -1,5 +1,7 @@
 // Adds partitions to a topic so that its groups skip no record, and says beforehand what the change endangers.
+
 import { type Admin, KafkaError } from "@blumfeld/client";
+import { growthSetting, growthsText, parseGrowths } from "@blumfeld/core/model";
 import { throwRefused } from "../base/refused-items.ts";
 import { queryGrowthWarning } from "./ksql-groups.ts";
 import { type Reader, readersOf } from "./readers.ts";
@@ -24,7 +26,7 @@ async function findDangers(admin: Admin, topic: string, count: number): Promise<
   const hasRecords = ends.some((end) => end > 0);
   if (!hasRecords && readers.length === 0) return [];
   const warnings = [
-    `Keys of ${topic} move to other partitions, so a new group may read a key's records out of order. ` +
+    `Keys of ${topic} move to other partitions, so ${count % before === 0 ? "a new group of another client than Blumfeld's" : "a new group, job or lake table"} may read a key's records out of order. ` +
       "`blum topic repartition` keeps the order for every client.",
   ];
   const ordered = readers.filter(({ kind }) => kind !== "share").map(({ groupId }) => groupId);
@@ -64,7 +66,7 @@ async function findDangers(admin: Admin, topic: string, count: number): Promise<
 }
 
 /** Throws if the partitions are refused. Returns a warning for each group that could not be given its offsets. */
-export async function addPartitions(admin: Admin, topic: string, count: number): Promise<string[]> {
+export async function addPartitions(admin: Admin, topic: string, count: number, nowMs = Date.now()): Promise<string[]> {
   const warnings: string[] = [];
   const warn = (who: string, error: unknown): [] => {
     if (!(error instanceof KafkaError)) throw error;
@@ -78,6 +80,9 @@ export async function addPartitions(admin: Admin, topic: string, count: number):
   const countBefore = described!.partitions.length;
   // The groups are found first, so that they have their offsets before their members notice the partitions.
   const readers: Reader[] = await readersOf(admin, topic).catch((error) => warn("The groups", error));
+  throwRefused(await admin.createPartitions([{ name: topic, count }], { validateOnly: true }));
+  // The note comes first, so that whoever sees the partitions finds it. Without them, it has no effect.
+  warnings.push(...(await noteGrowth(admin, topic, countBefore, nowMs)));
   throwRefused(await admin.createPartitions([{ name: topic, count }]));
   await Promise.all(
     readers
@@ -89,6 +94,22 @@ export async function addPartitions(admin: Admin, topic: string, count: number):
       ),
   );
   return warnings;
+}
+
+/** Stores the growth in the topic's settings, for later readers. Returns a warning if that is refused. */
+async function noteGrowth(admin: Admin, name: string, parentCount: number, timeMs: number): Promise<string[]> {
+  const resource = { type: "topic", name } as const;
+  const { entries } = (await admin.describeConfigs([resource], { keys: [growthSetting] }))[0]!;
+  const earlier = parseGrowths(entries.find((entry) => entry.name === growthSetting)?.value ?? "") ?? [];
+  const value = growthsText([...earlier.filter((each) => each.parentCount < parentCount), { parentCount, timeMs }]);
+  const changes = [{ name: growthSetting, operation: "set", value } as const];
+  const { error } = (await admin.alterConfigs([{ ...resource, changes }]))[0]!;
+  // Apache Kafka does not have the setting.
+  if (error === null || error.code === "INVALID_CONFIG") return [];
+  return [
+    `Later readers of ${name} will not know of its growth, and may read a key's records out of order: ${error.message}. ` +
+      `Let somebody with the permission alter-configs run \`blum topic alter ${name} --set ${growthSetting}=${value}\`.`,
+  ];
 }
 
 /** A program that assigns itself some of the partitions would show a lag forever in the others. */

@@ -3,7 +3,7 @@
 import type { Admin, ClientOptions, ProducerRecord } from "@blumfeld/client";
 import type { CodecName } from "@blumfeld/core/compression";
 import { repartitionJournalSuffix } from "@blumfeld/core/model";
-import type { Layout } from "./partitioners.ts";
+import type { Layout } from "@blumfeld/core/protocol";
 import { batchesIn } from "./ranges.ts";
 import { type Offsets, topicOffsets } from "./topic-offsets.ts";
 

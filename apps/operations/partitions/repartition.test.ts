@@ -1,9 +1,9 @@
 import { crc32 } from "node:zlib";
 import { type ClientOptions, type Message, type Partitioner, Producer, replayDeadLetters } from "@blumfeld/client";
+import { partitioners } from "@blumfeld/core/protocol";
 import { systemTimers } from "@blumfeld/host/process";
 import { expect, test } from "vitest";
 import { growthWarnings } from "./growth.ts";
-import { partitioners } from "./partitioners.ts";
 import { estimateLeft, type RepartitionOptions, repartition } from "./repartition.ts";
 import { expectRounds, startOrders } from "./test-support/orders.ts";
 

@@ -2,13 +2,13 @@
 // docs/design/partitions.md explains the steps.
 import { Admin, type ClientOptions, Producer, type TopicDescription } from "@blumfeld/client";
 import { sleep, sum, type Timers } from "@blumfeld/core/base";
+import type { PartitionerName } from "@blumfeld/core/protocol";
 import { OperationFailure } from "../base/failure.ts";
 import { throwRefused } from "../base/refused-items.ts";
 import { Copier, startOverStep } from "./copier.ts";
 import { cutAtStoppedGroups, type GroupMove, moveGroups } from "./group-moves.ts";
 import { type Entries, journalName, type Progress, readJournal } from "./journal.ts";
 import { type QuerySwitch, querySwitchOf } from "./ksql-groups.ts";
-import type { PartitionerName } from "./partitioners.ts";
 import { recordIn } from "./ranges.ts";
 import { readersOf } from "./readers.ts";
 import { aheadBoundChanges, sampleSource, targetSettings } from "./target-topic.ts";

@@ -1,10 +1,10 @@
 // Prepares a repartitioning: samples the source, and derives the settings of the target from it.
 import type { Admin, ClientOptions, ConfigChange } from "@blumfeld/client";
 import type { CodecName } from "@blumfeld/core/compression";
+import { fittingLayouts, type PartitionerName, type PlacedKey, partitionerNames } from "@blumfeld/core/protocol";
 import { OperationFailure } from "../base/failure.ts";
 import { throwRefused } from "../base/refused-items.ts";
 import type { Setup } from "./journal.ts";
-import { fittingLayouts, type PartitionerName, type PlacedKey, partitionerNames } from "./partitioners.ts";
 import { batchesIn } from "./ranges.ts";
 import { type SizedTopic, topicOffsets } from "./topic-offsets.ts";
 

@@ -2,16 +2,22 @@
 // is done with what the earlier partitions, its parents, had before it. docs/design/partitions.md has the reasons.
 
 import { groupByTopic, sleep, type Uuid } from "@blumfeld/core/base";
-import { commitMetadataText, type GrowthMark, parseCommitMetadata, splitCountNote } from "@blumfeld/core/model";
+import {
+  commitMetadataText,
+  type GrowthMark,
+  growthOf,
+  parseCommitMetadata,
+  producerSwitchMsMax,
+  splitCountNote,
+} from "@blumfeld/core/model";
 import { KafkaError } from "../../base/errors.ts";
 import { lookUpOffsets, offsetSpecs } from "../../base/offset-lookup.ts";
 import type { ClusterClient } from "../../connection/cluster-client.ts";
 import type { AssignedPartition } from "../assigned-partition.ts";
 import type { PartitionOffset, PartitionSet } from "../partition-set.ts";
 import { type CommittedOffset, fetchCommitted } from "./group-offsets.ts";
+import { fetchGrowths } from "./recorded-growths.ts";
 
-/** How long producers may still use the old number of partitions: the default age of their metadata, and a minute. */
-const switchMsMax = 360_000;
 const checkIntervalMs = 250;
 const checksBeforeProbe = 40;
 const checksBeforeWarning = 240;
@@ -20,7 +26,7 @@ export interface AddedPartitionsContext {
   readonly cluster: ClusterClient;
   readonly groupId: string;
   readonly partitions: PartitionSet;
-  /** How the members commit. "manual": they may never do it, so that nobody can wait for their offsets. */
+  /** How the members commit. "manual": they may never do it, so a partition waits only for the parents of its own member. */
   commits(): "automatic" | "transactional" | "manual";
   isRunning(): boolean;
 }
@@ -30,7 +36,10 @@ interface TopicHistory {
   count: number;
   /** The lowest number of partitions with which the group is known to have read the topic. */
   firstCount: number;
+  /** The growths that have happened since the group began to read the topic. */
   readonly marks: GrowthMark[];
+  /** Those in the topic's settings, which may be older than the group. Undefined until they are needed. */
+  recorded?: readonly GrowthMark[];
 }
 
 function noteFirstCount(history: TopicHistory, metadata: string | null | undefined): void {
@@ -93,6 +102,29 @@ export class AddedPartitions {
     }
   }
 
+  /** Asks the cluster whether these partitions, of which the group has read nothing, were added to their topics. */
+  async lookUp(unread: readonly AssignedPartition[]): Promise<void> {
+    const isUnasked = (topic: string) => this.#topics.has(topic) && this.#topics.get(topic)!.recorded === undefined;
+    const topics = [
+      ...new Set(unread.flatMap(({ partition, topic }) => (partition > 0 && isUnasked(topic) ? topic : []))),
+    ];
+    if (topics.length === 0) return;
+    const growths = await fetchGrowths(this.#context.cluster, topics);
+    for (const topic of topics) {
+      const history = this.#topics.get(topic);
+      if (history !== undefined) history.recorded = growths.get(topic) ?? [];
+    }
+  }
+
+  /** The recorded growth for which a partition has to wait. Null if there is none. */
+  #recordedGrowthOf({ partition, topic }: AssignedPartition, committed: CommittedOffset | null): GrowthMark | null {
+    const growth = growthOf(this.#topics.get(topic)?.recorded ?? [], partition);
+    if (growth === undefined) return null;
+    const readsOldRecords =
+      committed === null ? this.#context.partitions.fetcher.resetTarget(topic) !== "latest" : committed.offset === 0;
+    return readsOldRecords || !this.#haveProducersSwitched(growth) ? growth : null;
+  }
+
   /** Call this before the partition gets its position. */
   onStart(child: AssignedPartition, committed: CommittedOffset | null): void {
     const history = this.#topics.get(child.topic);
@@ -104,9 +136,9 @@ export class AddedPartitions {
     const seen = history?.marks.findLast(({ parentCount }) => parentCount <= child.partition);
     child.isAdded = seen !== undefined;
     const isOpen = seen !== undefined && (committed === null || !this.#haveProducersSwitched(seen));
-    const mark = growthMarkIn(committed?.metadata) ?? (isOpen ? seen : null);
+    const mark = growthMarkIn(committed?.metadata) ?? (isOpen ? seen : this.#recordedGrowthOf(child, committed));
     if (mark === null || mark.parentCount > child.partition) return;
-    if (child.growthMark !== null || this.#context.commits() === "manual") return;
+    if (child.growthMark !== null) return;
     child.growthMark = commitMetadataText({ kind: "added", ...mark });
     child.fetchLimit = 0;
     void this.#follow(child, mark);
@@ -116,10 +148,11 @@ export class AddedPartitions {
     if (count <= history.count) return;
     history.marks.push({ parentCount: history.count, timeMs: this.#context.cluster.context.clock.wallMs() });
     history.count = count;
+    history.recorded = undefined;
   }
 
   #haveProducersSwitched({ timeMs }: GrowthMark): boolean {
-    return this.#context.cluster.context.clock.wallMs() >= timeMs + switchMsMax;
+    return this.#context.cluster.context.clock.wallMs() >= timeMs + producerSwitchMsMax;
   }
 
   #isGone(child: AssignedPartition): boolean {
@@ -164,7 +197,11 @@ export class AddedPartitions {
     let nextMessageOffset = -1;
     for (let checkCount = 1; end.offset > 0 && !this.#isGone(child); checkCount++) {
       const own = partitions.find(end);
-      if (own !== undefined) {
+      if (commits() === "manual") {
+        // A program that has paused only the parent may itself be waiting for the child.
+        const isSetAside = own?.isPaused === true && !child.isPaused;
+        if (own === undefined || isSetAside || own.position >= end.offset || own.position === own.loopEnd) return;
+      } else if (own !== undefined) {
         // A loop gets its messages one after the other, so it is enough that the parent's were handed out.
         const done = isRunning() ? own.tracker.committable : own.position;
         if (done >= end.offset || (!isRunning() && done === own.loopEnd)) return;

@@ -76,6 +76,7 @@ export class StartOffsets {
     const uncommitted = partitions.filter((_, index) => found[index] == null);
     const restored = this.#copies && (await this.#copies.restored(uncommitted));
     if (uncommitted.length > 0 && this.#isSubscribed()) await this.#added.recall(uncommitted);
+    if (this.#isSubscribed()) await this.#added.lookUp(partitions.filter((_, index) => !found[index]?.offset));
     for (const [index, partition] of partitions.entries()) {
       // The position stays if the program has called `seek` while the committed offsets were being fetched.
       if (partition.generation !== generations[index]) continue;

@@ -61,6 +61,7 @@ test("what counts as acted on is read, and what is read counts", () => {
   if (source.includes("get(ancestorsSetting)")) argumentsThere.add(ancestorsSetting);
   if (source.includes("keys: [servicesSetting]")) argumentsThere.add("blumfeld.services");
   if (source.includes("tableSettings.includes(")) argumentsThere.add("blumfeld.table").add("blumfeld.table.read.as");
+  if (source.includes("hiddenSettings.includes(")) argumentsThere.add("blumfeld.growth").add("blumfeld.project");
   const isRead = (name: string): boolean => isArgument(name) || brokerForms.has(name) || shape.has(name);
   expect([...acted].filter((name) => !isRead(name))).toEqual([]);
   const unlisted = Object.keys(all).filter((name) => !all[name]!.internal && isArgument(name) && !acted.has(name));

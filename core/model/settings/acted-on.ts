@@ -351,6 +351,8 @@ const topicNames: readonly string[] = [
   "blumfeld.promoted.leader.epoch",
   "blumfeld.replication.via",
   "blumfeld.schema.validation",
+  "blumfeld.growth",
+  "blumfeld.project",
   "blumfeld.table",
   "blumfeld.table.read.as",
   "confluent.key.schema.validation",

@@ -72,6 +72,8 @@ export const topicDefinitions = define({
   "blumfeld.delivery.delay.max.ms": blumfeldOnly(long(2592000000, medium, between(1, 31536000000))),
   "blumfeld.delivery.delay.max.records": blumfeldOnly(int(100000, medium, between(1, 10000000))),
   "blumfeld.follows": blumfeldOnly(string("", low)),
+  "blumfeld.growth": blumfeldOnly(string("", low)),
+  "blumfeld.project": blumfeldOnly(string("", low)),
   "blumfeld.promoted.leader.epoch": blumfeldOnly(int(-1, low, between(-1, 2_000_000_000))),
   "blumfeld.replication.via": blumfeldOnly(string("direct", medium, oneOf("direct", "bucket"))),
   "blumfeld.schema.validation": blumfeldOnly(string("off", medium, oneOf("off", "id", "value"))),

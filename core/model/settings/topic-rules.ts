@@ -4,6 +4,7 @@
 import { parseSettings, problem, type SettingProblem } from "../../settings/index.ts";
 import { ancestorsCharsMax, ancestorsSetting, parseAncestors } from "../log-ancestors.ts";
 import { parseTableDefinition, tableSetting } from "../table-definition.ts";
+import { growthSetting, parseGrowths } from "../topic-growth.ts";
 import type { BrokerSettings } from "./broker-settings.ts";
 import { dynamicBrokerDefinitions, groupDefinitions, topicDefinitions } from "./definitions.ts";
 import { type TopicSettings, topicSettingsOf } from "./topic-settings.ts";
@@ -46,6 +47,8 @@ export function checkTopicSettings(broker: BrokerSettings, overrides: Pairs, top
       `is not a list of topic ids and offsets with at most ${ancestorsCharsMax} characters`,
       "leave it to `blum standby` and `blum restore`",
     );
+  if (parseGrowths(topic.get(growthSetting)) === null)
+    wrong(growthSetting, "is not a list of numbers of partitions", "give those that the topic has had, such as 3,6");
   const table = topic.get(tableSetting);
   if (table !== "" && parseTableDefinition(table) === null)
     wrong(

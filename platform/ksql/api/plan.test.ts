@@ -183,14 +183,16 @@ describe("A rebuild", () => {
     expect((await plan(named))[0]!.warnings).toEqual([expect.stringContaining("to the topic own.")]);
   });
 
-  test("is refused if the input has lost records, unless that is allowed", async () => {
+  test("warns if the input has lost records, and is refused if the settings forbid that", async () => {
     const { firsts, plan } = await serverWith(running);
     const changed = totals(", MAX(n) AS m");
     firsts.push(0);
     expect(await plan(changed)).toMatchObject([{ action: "rebuild", warnings: [] }]);
     firsts.push(1, 2);
     const loss = "The topic SALES no longer has its oldest 3 offsets.";
-    await expect(plan(changed)).rejects.toThrow(`TOTALS cannot be rebuilt in full. ${loss}`);
+    expect(await plan(changed)).toMatchObject([{ warnings: [loss] }]);
+    for (const setting of ["'blumfeld.ksql.rebuild' = 'always'", "'blumfeld.ksql.rebuild.allow.loss' = 'false'"])
+      await expect(plan(`SET ${setting}; ${changed}`)).rejects.toThrow(`TOTALS cannot be rebuilt in full. ${loss}`);
     expect(await plan(`SET 'blumfeld.ksql.rebuild.allow.loss' = 'true'; ${changed}`)).toMatchObject([
       { warnings: [loss] },
     ]);

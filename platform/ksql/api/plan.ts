@@ -1,15 +1,28 @@
 // POST /blumfeld/v1/plan: what it takes to bring the catalog to the definitions of a script. It changes nothing.
 
+import { projectSetting } from "@blumfeld/core/model";
 import { refusal } from "../base/errors.ts";
-import { replacesSetting } from "../base/query-settings.ts";
+import { type Properties, replacesSetting } from "../base/query-settings.ts";
 import type { Catalog } from "../catalog/catalog.ts";
 import type { Command } from "../catalog/command.ts";
-import type { PlanStep } from "../client/entities.ts";
-import { type Change, ClusterDraft, isSameStatement, matchInsert, prepareChange, Session } from "../engine/index.ts";
-import { type Statement, type StatementOf, statementsOf } from "../syntax/index.ts";
-import { StatementError } from "./base/errors.ts";
+import type { PlanContext, PlanStep } from "../client/entities.ts";
+import {
+  type Change,
+  ClusterDraft,
+  givenIdOf,
+  isSameStatement,
+  matchInsert,
+  prepareChange,
+  Session,
+} from "../engine/index.ts";
+import { type Statement, type StatementOf, statementLengthMax, statementsOf } from "../syntax/index.ts";
+import { apiError, StatementError } from "./base/errors.ts";
+import { fieldsOf } from "./base/read-fields.ts";
 import { type ApiCall, checkVisible, type Script, shownText } from "./base/request.ts";
 import { statementEnvironment } from "./statements.ts";
+
+const rebuildSetting = "blumfeld.ksql.rebuild";
+const lossSetting = "blumfeld.ksql.rebuild.allow.loss";
 
 const definitionKinds = ["createSource", "createAs", "insertSelect", "createType", "drop", "dropType"] as const;
 type Definition = StatementOf<(typeof definitionKinds)[number]>;
@@ -17,22 +30,31 @@ type Definition = StatementOf<(typeof definitionKinds)[number]>;
 const isDefinition = (statement: Statement): statement is Definition =>
   (definitionKinds as readonly string[]).includes(statement.kind);
 
-/** Tries each statement of a script on a copy of the catalog, and returns what `blum ksql apply` would do with it. */
-export async function planScript(
-  script: Script,
-  call: ApiCall,
-  cluster = call.access.cluster,
-): Promise<{ readonly steps: readonly PlanStep[] }> {
-  // Another user's repeated statement would normally take a source over. Here it counts as unchanged, whoever owns it.
-  const owns = () => true;
-  const { defaults, properties, variables } = script.session;
-  const draft = new ClusterDraft(cluster);
-  const steps: PlanStep[] = [];
-  let session = new Session(defaults, { "blumfeld.ksql.rebuild": "needed", ...properties }, variables);
-  let { catalog } = call.backend;
-  // An INSERT is matched with the running queries that no other statement stands for, so all are parsed first.
-  const parsed: { readonly text: string; readonly written: Statement; readonly session: Session }[] = [];
-  for (const part of statementsOf(script.text)) {
+type Surroundings = Omit<PlanContext, "assumed">;
+
+/** Reads the members `earlier` and `project` of a request. */
+export function surroundingsOf({ earlier = [], project }: Readonly<Record<string, unknown>>): Surroundings {
+  const isList = Array.isArray(earlier) && earlier.every((text) => typeof text === "string");
+  if (!isList || earlier.join("").length > statementLengthMax)
+    throw apiError(
+      "badRequest",
+      `earlier must be a list of scripts with at most ${statementLengthMax} characters in all.`,
+    );
+  if (project !== undefined && typeof project !== "string") throw apiError("badRequest", "project must be a string.");
+  return { earlier, project };
+}
+
+interface Parsed {
+  readonly text: string;
+  readonly written: Statement;
+  readonly session: Session;
+}
+
+/** The statements of a script, each with the settings and variables that the earlier ones have left. */
+function parsedStatements(script: string, first: Session, call: ApiCall): Parsed[] {
+  const parsed: Parsed[] = [];
+  let session = first;
+  for (const part of statementsOf(script)) {
     try {
       const written = session.parse(part);
       if (written.kind === "set") call.backend.checkProperty(written.name, written.value);
@@ -43,6 +65,30 @@ export async function planScript(
       throw new StatementError(error, shownText(`${part.text};`));
     }
   }
+  return parsed;
+}
+
+/**
+ * Tries each statement of a script on a copy of the catalog, and returns what `blum ksql apply` would do with it. The
+ * earlier scripts are tried before it, and their steps are left out.
+ */
+export async function planScript(
+  script: Script,
+  call: ApiCall,
+  cluster = call.access.cluster,
+  { earlier = [], project }: Surroundings = {},
+): Promise<{ readonly steps: readonly PlanStep[] }> {
+  // Another user's repeated statement would normally take a source over. Here it counts as unchanged, whoever owns it.
+  const owns = () => true;
+  const { defaults, properties, variables } = script.session;
+  const draft = new ClusterDraft(cluster);
+  const steps: PlanStep[] = [];
+  const label = project !== undefined && { [projectSetting]: project };
+  const session = new Session(defaults, { [rebuildSetting]: "needed", ...label, ...properties }, variables);
+  let { catalog } = call.backend;
+  // An INSERT is matched with the running queries that no other statement stands for, so all are parsed first.
+  const before = earlier.flatMap((text) => parsedStatements(text, session, call));
+  const parsed = [...before, ...parsedStatements(script.text, session, call)];
   const inserts = parsed.flatMap(({ written }) => (written.kind === "insertSelect" ? [written] : []));
   // The negative number stands in for that of the query's id, and cannot clash with a real one.
   const environmentOf = (own: Session) => statementEnvironment(own, catalog, draft, -1 - steps.length, call);
@@ -52,11 +98,15 @@ export async function planScript(
       await checkVisible(statement, call.backend.catalog, call);
       const match =
         statement.kind === "insertSelect" ? await matchInsert(statement, inserts, environmentOf(given)) : {};
-      const own = match.id === undefined ? given : replacing(match.id, given);
+      const own = withSettings(
+        given,
+        match.id === undefined ? lossSettings(statement, given) : { [replacesSetting]: match.id },
+      );
       const change = await prepareChange(statement, { ...environmentOf(own), owns });
       if (change.command !== null) await call.access.check(change, catalog);
       const step = stepOf(statement, { warnings: match.warnings, ...change }, catalog, own);
-      steps.push(step);
+      const runningIds = match.id === undefined ? definingIds(statement, catalog) : [match.id];
+      steps.push({ ...step, runningIds });
       draft.add(change.effects);
       if (change.command !== null) catalog = catalog.with(change.command);
       if (step.sink !== null) catalog = afterRebuildOf(step.sink, catalog);
@@ -64,11 +114,30 @@ export async function planScript(
       throw new StatementError(error, shownText(`${text};`));
     }
   }
-  return { steps };
+  return { steps: steps.slice(before.length) };
 }
 
-const replacing = (id: string, { defaults, properties, variables }: Session): Session =>
-  new Session(defaults, { ...properties, [replacesSetting]: id }, variables);
+const withSettings = ({ defaults, properties, variables }: Session, more: Properties): Session =>
+  new Session(defaults, { ...properties, ...more }, variables);
+
+/** As in Flink's SQL, a changed table whose input has expired gets a warning, which the user has to accept. */
+function lossSettings(statement: Definition, { properties }: Session): Properties {
+  const isTable = statement.kind === "createAs" && statement.type === "TABLE";
+  const isOpen = properties[rebuildSetting] === "needed" && !(lossSetting in properties);
+  return isTable && isOpen ? { [lossSetting]: "true" } : {};
+}
+
+function definingIds({ kind, name }: Definition, catalog: Catalog): string[] {
+  if (kind !== "createAs" && kind !== "drop") return [];
+  return [catalog.definingQueryOf(name), catalog.rebuilderOf(name)].flatMap((query) => query?.id ?? []);
+}
+
+function rebuildReasonOf(statement: Definition, catalog: Catalog, { properties }: Session): string | undefined {
+  const query = catalog.definingQueryOf(statement.name);
+  if (query === undefined) return "its query has ended";
+  if (!isSameStatement(statement, query.statement)) return "its query has changed";
+  return properties[rebuildSetting] === "needed" ? "the definition of a source has changed" : undefined;
+}
 
 /**
  * Turns a CREATE of an existing name into CREATE OR REPLACE, because a script that is applied says how a stream or a
@@ -98,8 +167,12 @@ function stepOf(
   const { name, text } = statement;
   const subject = `${nounOf(statement)} ${name}`;
   const sink = statement.kind === "createAs" ? name : null;
+  const action = actionOf(command, before);
   return {
-    action: actionOf(command, before),
+    action,
+    ...(action === "rebuild" && { reason: rebuildReasonOf(statement, before, session) }),
+    ...(statement.kind === "insertSelect" && { isInsert: true, queryName: givenIdOf(statement) }),
+    ...("query" in statement && { fields: fieldsOf(statement.query, before.sources) }),
     subject,
     sink,
     queryId: command === null ? (unchanged?.queryId ?? before.definingQueryOf(name)?.id) : undefined,

@@ -11,7 +11,7 @@ import { apiError, clientErrorOf } from "./base/errors.ts";
 import { type Api, ApiCall, objectOf, scriptOf } from "./base/request.ts";
 import { insertRows } from "./inserts.ts";
 import { openQuery } from "./open-query.ts";
-import { planScript } from "./plan.ts";
+import { planScript, surroundingsOf } from "./plan.ts";
 import { contentTypes, formFor, queryAnswer, sendToSocket } from "./query-responses.ts";
 import { runStatements } from "./statements.ts";
 
@@ -42,8 +42,9 @@ function declareStatementRoutes(http: Http, api: Api): void {
   });
   http.route("POST", "/blumfeld/v1/plan", { isChange: false }, async (request) => {
     const call = new ApiCall(api, request);
-    const cluster = assumedCluster(call.access.cluster, objectOf(request.body, "The request's body").assumed);
-    return planScript(await scriptOf(request.body, "ksql", call), call, cluster);
+    const body = objectOf(request.body, "The request's body");
+    const cluster = assumedCluster(call.access.cluster, body.assumed);
+    return planScript(await scriptOf(body, "ksql", call), call, cluster, surroundingsOf(body));
   });
   const query = (member: "ksql" | "sql", forms: Parameters<typeof formFor>[1]) => async (request: HttpRequest) => {
     const call = new ApiCall(api, request);

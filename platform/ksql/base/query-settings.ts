@@ -38,6 +38,10 @@ export const querySettings = defineServiceSettings({
     string(null, low),
     "The id of the running query that an INSERT … SELECT replaces in place. blum ksql apply sets it. An empty value lets a new statement run beside similar queries of other scripts.",
   ),
+  "blumfeld.project": setting(
+    string(null, low),
+    "The name of the project that declares a query. blum apply sets it, to find the queries that a project no longer declares.",
+  ),
   "blumfeld.ksql.repartition": setting(
     bool(false, medium),
     "Whether joins, GROUP BY and tables repartition their input even if it has the right key. This is needed if producers have put equal keys into different partitions.",

@@ -7,7 +7,7 @@ import type { Notice } from "@blumfeld/service/notices";
 import { Lexer } from "@blumfeld/sql/reading";
 import { ksqlDialect } from "../syntax/dialect.ts";
 import { parseIn } from "../syntax/script.ts";
-import type { Entity, EntityOf, EntityType, PlanStep, ServerInfo } from "./entities.ts";
+import type { Entity, EntityOf, EntityType, PlanContext, PlanStep, ServerInfo } from "./entities.ts";
 import { KsqlFailure, noResponse, refusalOf, unexpectedResponse } from "./failure.ts";
 import { lineBatches, type QueryHeader, type QueryRow, queryParts } from "./query-response.ts";
 
@@ -102,8 +102,18 @@ export class KsqlClient {
    * What it takes to bring the server to a script's definitions. Nothing is changed. Only Blumfeld's server has this.
    * In `assumed`, `blum apply` names the topics and schemas that it will create first.
    */
-  async plan(script: string, signal?: AbortSignal, assumed?: object): Promise<readonly PlanStep[]> {
-    const response = await this.#call("/blumfeld/v1/plan", this.#request(script, assumed), requestMsMax, signal);
+  async plan(
+    script: string,
+    signal?: AbortSignal,
+    assumed?: object,
+    context: Omit<PlanContext, "assumed"> = {},
+  ): Promise<readonly PlanStep[]> {
+    const response = await this.#call(
+      "/blumfeld/v1/plan",
+      this.#request(script, { assumed, ...context }),
+      requestMsMax,
+      signal,
+    );
     const steps = (response.json() as { steps?: readonly PlanStep[] } | undefined)?.steps;
     if (steps === undefined) throw unexpectedResponse(this.url, response.text());
     return steps;
@@ -175,9 +185,9 @@ export class KsqlClient {
   }
 
   /** Returns the body of a request: the statements, and the session that this client keeps. */
-  #request(statements: string, assumed?: object): string {
+  #request(statements: string, context?: PlanContext): string {
     return JSON.stringify({
-      assumed,
+      ...context,
       ksql: withSemicolon(statements),
       streamsProperties: Object.fromEntries(this.properties),
       sessionVariables: Object.fromEntries(this.variables),

@@ -62,10 +62,29 @@ export interface PlanStep {
   readonly sink: string | null;
   /** The query that an unchanged statement has started. */
   readonly queryId?: string | undefined;
+  /** The running queries that the statement keeps, replaces or ends. */
+  readonly runningIds?: readonly string[];
+  /** The columns that the statement's query names, by the topics of its sources. */
+  readonly fields?: Readonly<Record<string, readonly string[]>> | undefined;
+  readonly isInsert?: boolean;
+  /** The QUERY_ID of an INSERT. */
+  readonly queryName?: string | undefined;
+  /** Why a table is computed again. */
+  readonly reason?: string | undefined;
   /** What to send, with these settings. */
   readonly statement: string;
   readonly properties: Readonly<Record<string, string>>;
   readonly warnings: readonly string[];
+}
+
+/** What surrounds a script in its project. */
+export interface PlanContext {
+  /** The topics and schemas that `blum apply` will create first. */
+  readonly assumed?: object | undefined;
+  /** The scripts that are applied before this one, each in its own session. */
+  readonly earlier?: readonly string[] | undefined;
+  /** The name with which new queries are marked. */
+  readonly project?: string | undefined;
 }
 
 export interface ListedQuery {
@@ -80,6 +99,10 @@ export interface ListedQuery {
   readonly notices?: readonly Notice[];
   readonly failedRecord?: FailedRecordFacts;
   readonly rebuild?: RebuildFacts;
+  /** The project that has started or last changed the query. */
+  readonly project?: string;
+  /** The columns that it names, by the topics of its sources. */
+  readonly readFields?: Readonly<Record<string, readonly string[]>>;
 }
 
 export interface OffsetSummary {

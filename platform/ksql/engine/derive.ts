@@ -4,7 +4,7 @@ import { assert } from "@blumfeld/core/base";
 import { keyColumns, schemaText, valueColumns } from "../base/columns.ts";
 import { refusal } from "../base/errors.ts";
 import { quotedName } from "../base/types.ts";
-import { sourceNamed } from "../catalog/catalog.ts";
+import { type PersistentQuery, sourceNamed } from "../catalog/catalog.ts";
 import { type StoredQuery, storedSource } from "../catalog/command.ts";
 import type { Source } from "../catalog/source.ts";
 import type { Formats } from "../formats/index.ts";
@@ -196,12 +196,12 @@ async function replaceChange(derivation: Derivation, old: Source, environment: S
       checkQueryReplaces(name, plan, persistentPlanOf(definingQuery, functions), environment);
   };
   // A rebuild is needed in three cases. The old query was terminated, so there are no offsets and no state to continue
-  // with. Or the statement has changed and reads a table: each row would keep its old result until its source row
-  // changes. Or the new query is incompatible with the old one's state or sink.
+  // with. Or the query of a table has changed, whose rows would then be the result of neither version. Or the new query
+  // is incompatible with the old one's state or sink.
+  const hasOtherRows = ({ statement: stored }: PersistentQuery) =>
+    !isSameStatement(statement, stored) || schemaText(sink.columns) !== schemaText(old.columns);
   const needsRebuild = () =>
-    definingQuery === undefined ||
-    (plan.sources[0]!.type === "TABLE" && !isSameStatement(statement, definingQuery.statement)) ||
-    !passes(checkInPlace);
+    definingQuery === undefined || (sink.type === "TABLE" && hasOtherRows(definingQuery)) || !passes(checkInPlace);
   const willRebuild = rebuildMode === "always" || (rebuildMode === "needed" && needsRebuild());
   if (!willRebuild) checkInPlace();
   if (otherWriters.length > 0)

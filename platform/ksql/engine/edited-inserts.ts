@@ -20,7 +20,7 @@ export interface InsertMatch {
   readonly warnings?: readonly string[];
 }
 
-const givenIdOf = ({ options }: Insert): string | undefined =>
+export const givenIdOf = ({ options }: Insert): string | undefined =>
   new WithOptions(options, ["QUERY_ID"]).string("QUERY_ID")?.toUpperCase();
 
 const standsFor = (statement: Insert, query: PersistentQuery): boolean =>

@@ -45,12 +45,12 @@ export const keptProperties = (properties: Properties): Properties => without(pr
 
 /**
  * Whether the statement would start this very query, with the same definitions of its sources and the same settings.
- * The offset reset and the settings about rebuilding are ignored, because they do not affect a running query.
+ * The offset reset, the project and the settings about rebuilding are ignored, because they do not affect a running query.
  */
 export function isSameQuery(statement: Statement, query: PersistentQuery, environment: StatementEnvironment): boolean {
   const { catalog, defaults, properties } = environment;
   const settingsOf = (...layers: Properties[]) =>
-    without(keptProperties(Object.assign({}, ...layers)), offsetResetSetting);
+    without(without(keptProperties(Object.assign({}, ...layers)), offsetResetSetting), /^blumfeld\.project$/);
   return (
     isSameStatement(statement, query.statement) &&
     query.sources.every((name) => isSameSource(catalog.sources.get(name)!, query.inputs.sources.get(name)!)) &&

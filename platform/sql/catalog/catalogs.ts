@@ -87,6 +87,10 @@ export const newDatabase = (): Database => ({
   models: new Map(),
 });
 
+/** Whether these are the options of a Kafka table that names no brokers. */
+export const lacksCluster = (options: ReadonlyMap<string, string>): boolean =>
+  /^(upsert-)?kafka$/.test(options.get("connector") ?? "") && !options.has("properties.bootstrap.servers");
+
 export const runError = (message: string): SqlError => new SqlError("run", message);
 
 export class Catalogs implements TableLookup {
@@ -108,6 +112,8 @@ export class Catalogs implements TableLookup {
   readonly materialized = new Map<string, { readonly path: ObjectPath; readonly table: CatalogTable }>();
   /** Whether CREATE TABLE and CREATE VIEW replace an object that exists, as in a script that is applied again. */
   isReplacing = false;
+  /** The settings with which Kafka's clients reach the session's cluster. */
+  cluster: Readonly<Record<string, string>> | undefined;
   /** Null: all files. */
   modules: ModuleRights | null = null;
   currentCatalog = defaultCatalogName;
@@ -144,7 +150,16 @@ export class Catalogs implements TableLookup {
     return [path.at(-3) ?? this.currentCatalog, path.at(-2) ?? this.currentDatabase, name];
   }
 
+  /** Finds a table as a statement uses it. A Kafka table without an address gets that of the session's cluster. */
   find(path: readonly string[]) {
+    const found = this.declared(path);
+    if (found?.table.kind !== "table" || this.cluster === undefined || !lacksCluster(found.table.options)) return found;
+    const defaults = Object.entries(this.cluster).map(([name, value]) => [`properties.${name}`, value] as const);
+    return { ...found, table: { ...found.table, options: new Map([...defaults, ...found.table.options]) } };
+  }
+
+  /** Finds a table as it was written. */
+  declared(path: readonly string[]) {
     if (path.length === 0 || path.length > 3) return null;
     const full: ObjectPath = [path.at(-3) ?? this.currentCatalog, path.at(-2) ?? this.currentDatabase, path.at(-1)!];
     const temporary = this.temporaryTables.get(keyOf(full));

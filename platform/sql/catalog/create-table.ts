@@ -53,7 +53,7 @@ export function createTable(
 }
 
 function sourceOf(source: StatementOf<"createTable">["name"], catalogs: Catalogs): CatalogTable {
-  const found = catalogs.find(catalogs.complete(source));
+  const found = catalogs.declared(catalogs.complete(source));
   if (found === null)
     throw invalid(`LIKE needs a table, and there is no ${pathText(catalogs.complete(source))}.`, source.at);
   if (found.table.kind === "view")

@@ -1,4 +1,5 @@
 // Finds the columns of topics whose records have their schema in a Schema Registry.
+
 import { DataError, type Schema } from "@blumfeld/connect";
 import { registeredData } from "@blumfeld/connect/registered-data";
 import { withoutByteOrderMark } from "@blumfeld/core/base";
@@ -16,6 +17,7 @@ import { columnsOfMessage } from "../formats/protobuf/columns-of.ts";
 import { schemaIdOf } from "../formats/registry/registry-options.ts";
 import { withNullable } from "../types/index.ts";
 import { columnsOfObjects } from "./columns-of-objects.ts";
+import { isForPlainJson } from "./schema-columns.ts";
 import type { RowsFormat, TopicFormat } from "./topic-tables.ts";
 
 /** The address of the registry if the user has named none: that of `blum start --with registry`. */
@@ -43,6 +45,8 @@ export class RegisteredSchemas {
   readonly #isNamed: boolean;
   readonly #url: string;
   readonly #client: RegistryClient;
+  /** Does not wait for a registry that is down. Null if the user has named none. */
+  readonly #impatient: RegistryClient | null;
   readonly #headerIds: HeaderIds;
 
   constructor(connection: RegistryConnection | null, assumed: readonly AssumedSchema[] = []) {
@@ -50,6 +54,7 @@ export class RegisteredSchemas {
     this.#url = String(connection?.url ?? defaultRegistryUrl);
     const client = new RegistryClient(connection ?? { url: defaultRegistryUrl, retryCount: 0 });
     this.#client = withAssumedSchemas(client, assumed);
+    this.#impatient = connection && withAssumedSchemas(new RegistryClient({ ...connection, retryCount: 0 }), assumed);
     this.#headerIds = new HeaderIds(client);
   }
 
@@ -65,7 +70,7 @@ export class RegisteredSchemas {
     const framed = values.filter((value) => value.length >= prefixBytes && value[0] === 0);
     if (framed.length < values.length || (values.length === 0 && !this.#isNamed)) return null;
     const schema = await this.#found(() => this.#newest(`${topic}-value`, framed));
-    if (schema === null) return null;
+    if (schema === null || (framed.length === 0 && schema.type === "JSON" && isForPlainJson(schema.text))) return null;
     const sample = framed.find((value) => value.readInt32BE(1) === schema.id) ?? null;
     const format = await this.#tableFormat(schema, sample).catch((error: unknown) => {
       if (!(error instanceof SchemaError)) throw error;
@@ -73,6 +78,18 @@ export class RegisteredSchemas {
     });
     const rows = format && (await this.#rowsFormat(topic, schema, sample, values.length === 0 ? null : keys));
     return format && rows ? { ...format, rows } : format;
+  }
+
+  /** The JSON Schema that is registered for a topic whose records have no id. Such a topic can be read without the registry. */
+  async plainSchemaOf(topic: string): Promise<string | null> {
+    if (this.#impatient === null) return null;
+    try {
+      const { text, type } = await this.#impatient.version(`${topic}-value`, "latest");
+      return type === "JSON" ? text : null;
+    } catch (error) {
+      if (error instanceof RegistryCallError) return null;
+      throw error;
+    }
   }
 
   /** The address that a table has to name. Null: it uses the session's registry. */

@@ -71,6 +71,14 @@ export class TopicSample {
     );
   }
 
+  /** The first records of each partition, as far as they arrive in time. */
+  async oldest(signal: AbortSignal): Promise<Message[]> {
+    const found: Message[] = [];
+    const ranges = this.#ranges.map((range) => ({ ...range, until: Math.min(range.until, range.from + newestCount) }));
+    await this.#read(ranges, signal, (message) => found.push(message));
+    return found;
+  }
+
   /** Reads records from all over the topic, each partition in its order. `recordBytes`: the expected size of one. */
   async throughout(size: SampleSize, recordBytes: number, take: (message: Message) => void): Promise<void> {
     const { bytesMax, recordsMax, share, sliceCount } = sizes[size];

@@ -30,6 +30,7 @@ import {
   timestampLtzType,
 } from "../types/index.ts";
 import { Lateness, ObjectColumns, type TimeColumn } from "./columns-of-objects.ts";
+import { type FoundFormats, plainJsonOptions, withDeclaredColumns } from "./declared-columns.ts";
 import { definedTables } from "./defined-tables.ts";
 import { inferredDefinition, isComplete } from "./inferred-definition.ts";
 import { RegisteredSchemas } from "./registered-schemas.ts";
@@ -166,10 +167,14 @@ export class TopicTables {
 
   /** The tables that a topic will have when it has just been created. */
   async #emptyTables(topic: string): Promise<TablesOfTopic> {
-    const format = (await this.#schemas.formatOf(topic, [])) ?? rawFormat;
+    const known = await this.#schemas.formatOf(topic, []);
+    const { format, times } =
+      known === null
+        ? withDeclaredColumns(onlyFormat(rawFormat), await this.#schemas.plainSchemaOf(topic))
+        : onlyFormat(known);
     const records = this.#table(topic, format, []);
     const rows = format.rows ? this.#table(topic, format.rows, format.rows.key) : null;
-    return { records, rows, newest: records, times: new Map(), metadata: metadataOf([]), latenessMs: 0 };
+    return { records, rows, newest: records, times, metadata: metadataOf([]), latenessMs: 0 };
   }
 
   #clientOptions(): [string, string][] {
@@ -198,6 +203,8 @@ export class TopicTables {
 
 const rawFormat: TopicFormat = { columns: [{ name: "value", type: stringType }], options: [["format", "raw"]] };
 
+const onlyFormat = (format: TopicFormat): FoundFormats => ({ format, newest: format, times: new Map() });
+
 /** Finds the formats of a topic's records, and completes its definition. A complete one needs only the newest records. */
 async function sampledFormats(
   sample: TopicSample,
@@ -216,10 +223,9 @@ async function sampledFormats(
     lateness.add(timestamp, -1 - partition);
   }
   const known = declared !== null && isComplete(declared) ? rawFormat : await schemas.formatOf(topic, values, keys);
-  const formats =
-    known === null
-      ? await plainFormats(sample, size, values, lateness)
-      : { format: known, newest: known, times: new Map<string, TimeColumn>() };
+  let formats = known === null ? await plainFormats(sample, size, values, lateness) : onlyFormat(known);
+  if (known === null && (values.length === 0 || formats.format.options === plainJsonOptions))
+    formats = withDeclaredColumns(formats, await schemas.plainSchemaOf(topic));
   // The newest values alone may be integers where older ones have fractions.
   if (declared !== null && known === null && formats.format === rawFormat)
     await sample.throughout("full", meanBytes(values), ({ value }) => value && values.push(Buffer.from(value)));
@@ -253,17 +259,16 @@ const meanBytes = (values: readonly Buffer[]): number =>
 
 function jsonFormat({ columns }: ObjectColumns): TopicFormat {
   if (columns.length === 0) return rawFormat;
-  return {
-    columns,
-    options: [
-      ["format", "json"],
-      ["json.ignore-parse-errors", "true"],
-    ],
-  };
+  return { columns, options: plainJsonOptions };
 }
 
 /** Finds the columns of records that have no registered schema. Also adds the records' timestamps to `lateness`. */
-async function plainFormats(sample: TopicSample, size: SampleSize, values: readonly Buffer[], lateness: Lateness) {
+async function plainFormats(
+  sample: TopicSample,
+  size: SampleSize,
+  values: readonly Buffer[],
+  lateness: Lateness,
+): Promise<FoundFormats> {
   const objects = new ObjectColumns();
   // The newest records come first, so their fields do too. Each is a sequence of its own, because it is read again.
   const others = values.filter((value, at) => !objects.add(value.toString(), -1 - at));

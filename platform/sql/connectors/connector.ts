@@ -5,6 +5,7 @@ import type { PositionGap } from "@blumfeld/client";
 import type { Config, SinkConnector, SinkWorker, SourceConnector } from "@blumfeld/connect";
 import type { Logger, Timers } from "@blumfeld/core/base";
 import type { NoticeBoard, NoticeInit } from "@blumfeld/service/notices";
+import type { StateStore } from "@blumfeld/state";
 import type { CatalogTable, ObjectPath } from "../catalog/table.ts";
 import { type RowInput, type RowKind, rowKinds, type Subtask } from "../operators/index.ts";
 import type { FieldUse } from "../types/field-use.ts";
@@ -72,6 +73,8 @@ export interface Abilities {
   readonly whyNotWritten?: string;
   /** Whether INSERT OVERWRITE can replace the table's rows. Default: false. */
   readonly canOverwrite?: boolean;
+  /** Whether its sink follows `SinkHost.replacesRows`. Default: false. */
+  readonly canReplaceRows?: boolean;
   /** Whether a running query can ask the table for the rows with certain values, as a lookup join does. */
   readonly hasLookUp: boolean;
   /** The metadata that a column can be declared with (METADATA FROM …), by its key. */
@@ -190,6 +193,10 @@ export interface SinkHost extends ConnectorHost {
   readonly defaultTransaction?: DefaultTransaction | null | undefined;
   /** Whether the job can take no checkpoint at present, as during a database's snapshot. */
   readonly isIndivisible?: (() => boolean) | undefined;
+  /** Set if the job's results replace all rows that the table had before the job's first checkpoint. */
+  readonly replacesRows?: boolean | undefined;
+  /** Returns a store on disk that ends with the run. Throws if it has no room for so many more bytes. */
+  readonly scratch?: ((bytes: number) => Pick<StateStore, "get" | "range" | "restore">) | undefined;
   /** Returns the object that the job's sinks share under this name, such as the writer of a Kafka transaction. The first call creates it. */
   shared<Shared>(name: string, create: () => Shared): Shared;
 }
@@ -294,6 +301,11 @@ export interface Sink extends RowInput {
   prepare(): Promise<Uint8Array | null>;
   /** Makes the prepared rows visible to readers. */
   commit(): Promise<void>;
+  /**
+   * Whether the sink holds rows that will replace all of the table's at the next checkpoint. The job takes none until it
+   * has caught up with its input. Default: false.
+   */
+  readonly isStaging?: boolean;
   /** The files with rows that readers cannot see even after `commit`, because they are still growing. */
   readonly hiddenFiles?: readonly string[];
   /** How long a file stays hidden. */

@@ -44,13 +44,22 @@ export interface ListedJob extends Partial<JobFigures> {
   /** The last failure, even if the job runs again. */
   readonly error?: string | null;
   readonly restarts?: number;
+  /** Its `pipeline.name`, or else the tables that it reads and writes. */
+  readonly title?: string;
+  /** The project that declares the job. */
+  readonly project?: string;
+  /** The name of the materialized table that it keeps, as a statement has to write it. */
+  readonly "materialized-table"?: string;
+  /** The paths of the fields that it reads, by their topics. */
+  readonly "read-fields"?: Readonly<Record<string, readonly string[]>>;
   readonly tables?: readonly {
+    readonly name?: string;
     readonly connector?: string;
     readonly use: "read" | "write";
     readonly topics?: readonly string[];
   }[];
   readonly "checkpoint-time"?: number | null;
-  /** Whether the gateway will cancel an outdated job when this one has caught up. */
+  /** Whether the job has yet to catch up, to replace an outdated job or the old rows of its table. */
   readonly "is-rebuilding"?: boolean;
 }
 

@@ -11,7 +11,7 @@ import type { ExpectedJobs } from "./expected-jobs.ts";
 import { checkpointConfigOf, clusterOverviewOf, dashboardConfig, stepDescriptionOf } from "./flink-descriptions.ts";
 import type { JobFigures } from "./gateway-client.ts";
 import { GatewayError } from "./gateway-error.ts";
-import { outlineOf, settingsOf } from "./job-tables.ts";
+import { originOf, outlineOf, settingsOf } from "./job-tables.ts";
 import type { JobAccess } from "./rights/job-access.ts";
 
 export interface JobRoute {
@@ -83,10 +83,11 @@ function overviewOf(status: JobStatus, jobs: Jobs, nowMs: number) {
     // Flink's answer does not have these fields.
     ...figuresOf(status),
     ...outlineOf(jobs.find(status.id)),
+    ...originOf(jobs.find(status.id)),
     error: status.error,
     restarts: status.restarts,
     notices: status.notices,
-    "is-rebuilding": jobs.swaps.isPending(status.id),
+    "is-rebuilding": jobs.swaps.isPending(status.id) || jobs.find(status.id)?.isRecomputing === true,
     "checkpoint-time": status.checkpoint.checkpointedMs || null,
   };
 }

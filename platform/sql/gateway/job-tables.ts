@@ -1,9 +1,13 @@
 // What the gateway tells about the tables of a job, so that a console can say who reads and writes a topic. Of a
 // table's options only the topics and the group are told, since the others may hold passwords.
+import { isDefault, pathText } from "../catalog/catalogs.ts";
 import type { ConnectedTable } from "../connectors/connector.ts";
 import type { Jobs, RunningJob } from "../jobs/jobs.ts";
 import type { NewJob } from "../jobs/new-job.ts";
+import { readFieldsOf } from "../jobs/read-fields.ts";
 import { inspectingHost } from "../jobs/runnable-plan.ts";
+import { readJobScript } from "../jobs/stored-script.ts";
+import { projectOf } from "../session/applied-step.ts";
 
 export interface JobTable {
   readonly name: string;
@@ -22,6 +26,7 @@ export interface JobOutline {
 }
 
 const outlines = new WeakMap<RunningJob, JobOutline>();
+const readFields = new WeakMap<RunningJob, Record<string, string[]>>();
 const settings = new WeakMap<RunningJob, NewJob["settings"]>();
 
 /** From now on, notes the outline of each job that is started or resumed. A running job does not show its plan. */
@@ -42,6 +47,19 @@ export function noteOutlines(
 
 export const outlineOf = (job: RunningJob | null): JobOutline | undefined => (job ? outlines.get(job) : undefined);
 export const settingsOf = (job: RunningJob | null) => (job ? settings.get(job) : undefined);
+
+/** What a project's plan has to know of a job that may not be in its scripts. */
+export function originOf(job: RunningJob | null) {
+  if (!job?.definition.script || job.status.endedMs !== null) return undefined;
+  const { definition } = job;
+  if (!readFields.has(job)) readFields.set(job, readFieldsOf(definition.plan.createJob(inspectingHost).sources));
+  const path = readJobScript(definition.script).materialized?.path;
+  return {
+    project: projectOf(definition),
+    "materialized-table": path && pathText(isDefault(path) ? path.slice(2) : path),
+    "read-fields": readFields.get(job),
+  };
+}
 
 const tablesOf = (job: RunningJob, use: JobTable["use"]): JobTable[] =>
   outlineOf(job)?.tables.filter((table) => table.use === use) ?? [];

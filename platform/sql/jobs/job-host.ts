@@ -119,7 +119,7 @@ export class JobHost {
 
   /** Adds what another subtask has counted. */
   addCounts({ changedValues, dropped }: JobCounts): void {
-    for (const { count, reason, sample } of dropped) this.#dropped.add(reason, sample, count);
+    for (const { count, reason, sample, step } of dropped) this.#dropped.add(reason, sample, count, step);
     for (const { count, reason, sample } of changedValues) this.#changed.add(reason, sample, count);
   }
 
@@ -155,7 +155,7 @@ export class JobHost {
       now: steadyClock(connector.now),
       random: connector.random,
       onChanged: this.connector.changed,
-      onDropped: (operator, reason) => this.#dropped.add(`${reason} in ${operator}`, ""),
+      onDropped: (operator, reason, step) => this.#dropped.add(`${reason} in ${operator}`, "", 1, step),
       openLookUp: (table, key, columns) => {
         const lookUp = this.#options.connectors.of(table).lookUp!(this.secrets.note(table), key, columns, connector);
         lookUps.push(lookUp);

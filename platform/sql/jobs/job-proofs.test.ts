@@ -78,7 +78,7 @@ test("a healthy table does not hide one whose records are all dropped", () => {
 });
 
 test("a filter does not hide a step that drops all its rows", () => {
-  const { proofs } = setUp([{ reason: "late in 2: Window", count: 20, sample: "" }]);
+  const { proofs } = setUp([{ reason: "late in 2: Window", step: "Window", count: 20, sample: "" }]);
   const rest = { details: "", parallelism: 1, kept: 0, watermark: null };
   const steps: PlanStep[] = [
     { ...rest, name: "Scan", sent: 50, inputs: [] },
@@ -106,8 +106,8 @@ test("a job whose mark is proven waits for its table, and the first row is progr
 });
 
 test("a step's row of drops begins after the last checkpoint before which it kept more than a tenth", () => {
-  const late = { reason: "late in 1: Window", count: 17, sample: "" };
-  const { proofs } = setUp([late, { ...late, reason: "late in 2: Join" }]);
+  const late = { reason: "late in 1: Window", step: "Window", count: 17, sample: "" };
+  const { proofs } = setUp([late, { ...late, reason: "late in 2: Join", step: "Join" }]);
   const rest = { details: "", parallelism: 1, kept: 0, watermark: null };
   const droppedAfter = (sent: number): number => {
     const steps: PlanStep[] = [

@@ -80,6 +80,13 @@ export class JobProofs {
     if (mark !== null) this.#evidence.prove(mark);
   }
 
+  /** Whether each source has read what its system had at some moment of this run, as far as it can tell. */
+  hasCaughtUp({ inputs, sources }: Pick<SubtaskFigures, "inputs" | "sources">): boolean {
+    const proving = inputs.filter(({ canProve }) => canProve);
+    if (this.#jointTimeMs(proving) === null) return false;
+    return proving.length === inputs.length || [...sources.values()].every(({ pendingRecords }) => !pendingRecords);
+  }
+
   #markOf({ hasEnded, mark }: InputFigures): Mark | null {
     return hasEnded ? { timeMs: this.#clock.wallMs() } : mark;
   }
@@ -103,8 +110,7 @@ export class JobProofs {
     const dropped = this.#dropped();
     for (const [name, alike] of groupBy(steps, (step) => step.name)) {
       const received = sum(alike, (step) => sum(step.inputs, (place) => steps[place]!.sent));
-      // An operator's reason reads like "late in 3: WindowAggregate".
-      const droppedCount = sum(dropped, ({ count, reason }) => (reason.endsWith(`: ${name}`) ? count : 0));
+      const droppedCount = sum(dropped, ({ count, step }) => (step === name ? count : 0));
       this.#dropsOf(name).onTotals(received, droppedCount);
     }
   }

@@ -40,7 +40,10 @@ export interface JobRunOptions extends Omit<SubtaskOptions, "scratch"> {
   readonly openSink: (
     sink: PlannedSink,
     number: number,
-    host: Pick<SinkHost, "checkpointEarly" | "isIndivisible" | "onEarlyCommit" | "onRepeatable" | "onUncommitted">,
+    host: Pick<
+      SinkHost,
+      "checkpointEarly" | "isIndivisible" | "onEarlyCommit" | "onRepeatable" | "onUncommitted" | "scratch"
+    >,
   ) => Sink;
   readonly logger: Logger;
   /** The setting `execution.checkpointing.interval`. 0: the only checkpoint is the one at the end of the job. */
@@ -72,6 +75,8 @@ export type RunEnd = "finished" | "stopped";
 const heldWatermarkMs = 1000;
 /** How often it notes what its next proof waits for. */
 const proofsMs = 1000;
+/** How often a run that computes its table again looks whether it has caught up. */
+const stagingMs = 100;
 
 export class JobRun {
   readonly #options: JobRunOptions;
@@ -82,6 +87,8 @@ export class JobRun {
   /** The first subtask, which runs in this thread. */
   readonly #own: SubtaskRun;
   readonly #scratch: ScratchFolder | undefined;
+  /** For the rows that a sink stages. */
+  readonly #sinkScratch: ScratchFolder | undefined;
   #others: OtherSubtasks | null = null;
   /** Resolves when the sources and sinks are ready for checkpoints, or when the run has ended before that. */
   readonly #opened: Promise<void>;
@@ -101,6 +108,7 @@ export class JobRun {
     const onNotice = options.mirrored?.isLoaded === true ? options.host.onNotice : undefined;
     this.#sinks = new JobSinks(options.plan.sinks, this.#checkpoints, onNotice);
     this.#scratch = options.scratch && new ScratchFolder(options.scratch, options.forms);
+    this.#sinkScratch = options.scratch && new ScratchFolder(options.scratch, options.forms);
     this.#own = new SubtaskRun(
       { ...options, scratch: this.#scratch },
       {
@@ -143,6 +151,21 @@ export class JobRun {
 
   get progress(): JobProgress {
     return this.#progress;
+  }
+
+  /** Whether the table still has the rows of an earlier job. Null: the run does not know that yet. */
+  get isStaging(): boolean | null {
+    return this.#isOpen ? this.#sinks.isStaging : null;
+  }
+
+  /** A checkpoint would show the table's readers a partial result. */
+  get #isIncomplete(): boolean {
+    return this.#sinks.isStaging && !this.#hasReadAll && this.#options.proofs?.hasCaughtUp(this.#figures) !== true;
+  }
+
+  /** Whether the job can take a checkpoint now. */
+  get #isDivisible(): boolean {
+    return this.#own.undividedTable === undefined && !this.#isIncomplete;
   }
 
   /** Whether the job takes checkpoints before its end. */
@@ -195,7 +218,7 @@ export class JobRun {
   }
 
   async #run(): Promise<RunEnd> {
-    const { checkpointIntervalMs, logger, proofs, timers } = this.#options;
+    const { checkpointIntervalMs, proofs, timers } = this.#options;
     const { signal } = this.#abort;
     const repeated: TimerHandle[] = [this.#resultCheckpoints];
     this.#own.memory.watch();
@@ -203,6 +226,7 @@ export class JobRun {
       const savedOf = await this.#open();
       if (this.#hasCheckpoints) repeated.push(repeat(timers, checkpointIntervalMs, () => this.#checkpointInTurn()));
       if (this.#options.plan.sources.some(({ isAwaited }) => isAwaited)) repeated.push(this.#watchWatermark());
+      if (this.#sinks.isStaging && proofs !== undefined) repeated.push(this.#watchStaging());
       const delayMs = checkpointIntervalMs + this.#sinks.hiddenMsMax;
       if (proofs !== undefined) repeated.push(repeat(timers, proofsMs, () => proofs.onFigures(this.#figures, delayMs)));
       await Promise.all([this.#own.run(savedOf), this.#others?.untilAllIsRead()]);
@@ -225,10 +249,21 @@ export class JobRun {
       await this.#sinks.close();
       this.#own.memory.release();
       this.#options.stepMarker?.close();
-      await this.#scratch
-        ?.remove()
-        .catch((err: unknown) => logger.warn({ err }, "a job's evicted state could not be removed"));
+      await Promise.all([this.#removeScratch(this.#scratch), this.#removeScratch(this.#sinkScratch)]);
     }
+  }
+
+  async #removeScratch(folder: ScratchFolder | undefined): Promise<void> {
+    const { logger } = this.#options;
+    await folder?.remove().catch((err: unknown) => logger.warn({ err }, "a job's evicted state could not be removed"));
+  }
+
+  #watchStaging(): TimerHandle {
+    const timer = repeat(this.#options.timers, stagingMs, async () => {
+      if (this.#sinks.isStaging) return this.#checkpointInTurn();
+      timer.cancel();
+    });
+    return timer;
   }
 
   #watchWatermark(): TimerHandle {
@@ -250,8 +285,7 @@ export class JobRun {
         fail: (error) => this.fail(error),
         receive: (from, message) => this.#own.receive(from, message),
       });
-    const checkpointEarly = () =>
-      this.#own.undividedTable === undefined ? this.#sinks.awaiting(this.#checkpointInTurn()) : null;
+    const checkpointEarly = () => (this.#isDivisible ? this.#sinks.awaiting(this.#checkpointInTurn()) : null);
     const hasFiles = plan.sinks.some(({ table }) => table !== null && makesFiles(table));
     const commitsSoon = this.#options.hasDefaultInterval === true && !hasFiles;
     const onUncommitted = commitsSoon ? () => this.#resultCheckpoints.onResults() : undefined;
@@ -262,7 +296,8 @@ export class JobRun {
       return this.#checkpoints.flush();
     };
     const withCheckpoints = this.#hasCheckpoints && { checkpointEarly, onUncommitted };
-    const host = { isIndivisible, onEarlyCommit, onRepeatable, ...withCheckpoints };
+    const scratch = this.#sinkScratch?.openStore.bind(this.#sinkScratch);
+    const host = { isIndivisible, onEarlyCommit, onRepeatable, scratch, ...withCheckpoints };
     const leased = (sink: Sink): Sink => (mirrored === undefined ? sink : new LeasedSink(sink, mirrored.lease));
     await this.#sinks.open((sink, number) => leased(openSink(sink, number, host)), signal);
     for (const [split, position] of this.#checkpoints.positions()) this.#positions.set(split, position);
@@ -314,7 +349,7 @@ export class JobRun {
    * source is being read, no checkpoint is taken.
    */
   async #checkpointInTurn(): Promise<void> {
-    if (this.#own.undividedTable === undefined) await this.checkpoint().catch((error: unknown) => this.fail(error));
+    if (this.#isDivisible) await this.checkpoint().catch((error: unknown) => this.fail(error));
   }
 
   async #checkpoint(work: (() => Promise<void>) | null, isLast: boolean): Promise<void> {
@@ -328,6 +363,8 @@ export class JobRun {
     const table = this.#own.undividedTable;
     if (table !== undefined)
       throw new SqlError("run", `The table ${table} must be read to its end before the job's state can be stored.`);
+    if (this.#isIncomplete)
+      throw new SqlError("run", "The job computes its table again, and has no checkpoint until it has caught up.");
     const resume = this.#own.pause();
     try {
       await this.#store(isLast).catch((error: unknown) => {
@@ -386,6 +423,7 @@ export class JobRun {
       if (leavesOutState) await this.#checkpoints.amend(number, this.#ownChanges());
       throw error;
     }
+    if (!this.#sinks.isStaging) await this.#removeScratch(this.#sinkScratch);
     this.#options.crashWatch?.onStored();
     this.#options.proofs?.onCheckpoint(this.#figures, this.#sinks.hiddenFiles);
     this.#progress = {

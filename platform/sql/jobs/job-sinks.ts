@@ -117,6 +117,10 @@ export class JobSinks {
     await checkpoint.finally(() => this.#awaitingCount--);
   }
 
+  get isStaging(): boolean {
+    return this.#sinks.some((sink) => sink.isStaging === true);
+  }
+
   get hiddenFiles(): readonly string[] {
     return this.#sinks.flatMap((sink) => sink.hiddenFiles ?? []);
   }

@@ -19,6 +19,10 @@ export class LeasedSink implements Sink {
     this.#lease = lease;
   }
 
+  get isStaging(): boolean {
+    return this.#sink.isStaging === true;
+  }
+
   get hiddenFiles(): readonly string[] {
     return this.#sink.hiddenFiles ?? [];
   }

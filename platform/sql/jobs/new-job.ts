@@ -2,8 +2,9 @@
 
 import type { Clock, Disk, Logger, Random, Timers } from "@blumfeld/core/base";
 import type { RegistryConnection } from "@blumfeld/registry/client";
-import type { ConnectedTable, Sink, SinkHost } from "../connectors/connector.ts";
+import type { ConnectedTable, Sink } from "../connectors/connector.ts";
 import type { Connectors } from "../connectors/index.ts";
+import type { ClusterLogin } from "../connectors/kafka/cluster-login.ts";
 import type { ObjectForms } from "../operators/index.ts";
 import type { JobGuard } from "./job-guard.ts";
 import type { JobHome } from "./job-home.ts";
@@ -50,7 +51,8 @@ export interface Standing {
   /** Set if the job is idle from its start. */
   readonly idleState: JobState | undefined;
   onIdle(id: string): void;
-  wrapSink(sink: Sink, table: ConnectedTable, host: SinkHost): Sink;
+  /** Is called before each run. Rejects if the job must not write this table. */
+  checkTable(table: ConnectedTable, login: ClusterLogin | undefined): Promise<void>;
 }
 
 export interface NewJob {

@@ -32,9 +32,9 @@ export interface PlanHost {
   random(): number;
   /**
    * Called when an operator has dropped a row, for example because the row came too late. `operator` is the operator's number in the plan and its name, such as
-   * `3: WindowAggregate`.
+   * `3: WindowAggregate`. `step` is the name alone.
    */
-  onDropped?(operator: string, reason: RowDropReason): void;
+  onDropped?(operator: string, reason: RowDropReason, step?: string): void;
   readonly eventTimes?: EventTimes | undefined;
   /** Called when a computed value does not fit its type. */
   readonly onChanged?: ((reason: string, sample: string) => void) | undefined;

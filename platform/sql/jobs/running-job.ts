@@ -15,19 +15,19 @@ import { aliasesOf } from "./job-aliases.ts";
 import { endedStatus, leaveState } from "./job-ending.ts";
 import { isRefusal } from "./job-guard.ts";
 import { withAliasesOf } from "./job-home.ts";
-import { type JobCounts, JobHost } from "./job-host.ts";
+import { JobHost } from "./job-host.ts";
 import { JobNotices } from "./job-notices.ts";
 import { JobProofs } from "./job-proofs.ts";
-import { JobRun, type JobRunOptions } from "./job-run.ts";
+import type { JobRun } from "./job-run.ts";
 import type { JobState, JobStatus } from "./job-status.ts";
 import { keptError } from "./kept-error.ts";
 import type { JobBeginning, JobsOptions, NewJob } from "./new-job.ts";
+import { newRun, type RunWatches } from "./new-run.ts";
 import { offsetMarkOf } from "./offset-mark.ts";
-import type { OtherSubtasksOptions } from "./other-subtasks.ts";
-import { aheadMsMaxOf, oldDefaultsOf, runSettingsOf } from "./run-settings.ts";
+import { aheadMsMaxOf, oldDefaultsOf } from "./run-settings.ts";
 import { inspectingHost } from "./runnable-plan.ts";
 import { SkippedRecords, storedSkips, storeSkip } from "./skipped-records.ts";
-import type { InputNews } from "./subtask-messages.ts";
+import { readJobScript } from "./stored-script.ts";
 
 export class RunningJob {
   readonly id: string;
@@ -67,6 +67,7 @@ export class RunningJob {
   #error: unknown = null;
   readonly #skips: SkippedRecords;
   readonly #aheadMsMax: number;
+  readonly #recomputes: boolean;
   #restarts = 0;
   readonly #finalErrors = new FinalErrors();
   #settle!: { resolve(): void; reject(error: unknown): void };
@@ -84,6 +85,7 @@ export class RunningJob {
       return this.notices.onSkip(record);
     });
     this.#aheadMsMax = aheadMsMaxOf(job.settings, new Checkpoints(beginning.store.state));
+    this.#recomputes = readJobScript(job.script).recomputes === true;
     const checkFile = guard?.checkFile.bind(guard);
     this.#host = new JobHost({
       ...options,
@@ -159,6 +161,12 @@ export class RunningJob {
     return this.#phase === "RUNNING" || this.#phase === "RESTARTING";
   }
 
+  /** Whether the job's table still has the rows of an earlier job. */
+  get isRecomputing(): boolean {
+    if (!this.isRunning) return false;
+    return this.#run?.isStaging ?? (this.#recomputes && new Checkpoints(this.#beginning.store.state).last === 0);
+  }
+
   get awaitsWatermarks(): boolean {
     return this.#job.plan.createJob(inspectingHost).sources.some(({ isAwaited }) => isAwaited);
   }
@@ -206,7 +214,7 @@ export class RunningJob {
       watermark: run?.watermark ?? Number.NEGATIVE_INFINITY,
       checkpoint: run?.progress ?? { checkpoint: 0, checkpointedMs: 0, checkpointTookMs: 0 },
       stateBytes: this.#beginning.store.state.approximateBytes(),
-      dropped: this.#host.dropped,
+      dropped: this.#host.dropped.map(({ step: _step, ...shown }) => shown),
       changedValues: this.#host.changedValues,
       notices: this.notices.all,
       keptCheckpoint: null,
@@ -254,7 +262,15 @@ export class RunningJob {
     });
   }
 
-  /** Ends the job after `handOver`. Rejects if another process might still resume it. */
+  /** Halts the job for a successor that does not need its state. The job stays stored until `retire`. */
+  async giveWay(): Promise<void> {
+    if (this.#last !== null) return;
+    // The checkpoint is for the case that the successor cannot start.
+    await this.#stopAtCheckpoint();
+    await this.#endRun();
+  }
+
+  /** Ends the job after `handOver` or `giveWay`. Rejects if another process might still resume it. */
   async retire(): Promise<void> {
     if (this.#last?.state === "FAILED") return this.#beginning.store.retireLeft();
     this.#refuseIfEnded();
@@ -332,7 +348,7 @@ export class RunningJob {
   }
 
   async #stopAtCheckpoint(): Promise<void> {
-    if (this.#job.settings.isBatch !== true)
+    if (this.#job.settings.isBatch !== true && this.#run?.isStaging !== true)
       await this.#run?.stop().catch((error: unknown) => {
         const { logger } = this.#host.connector;
         logger.warn({ job: this.#job.name, id: this.id, err: error }, "a job will resume from an earlier checkpoint");
@@ -413,6 +429,9 @@ export class RunningJob {
       const signal = AbortSignal.any([this.#ending.signal, runEnd.signal]);
       const aliases = aliasesOf(this.#options, { ...this.#beginning, plan: this.#job.plan, host: this.#host, signal });
       if (aliases?.leftBehind.length) await aliases.requireHome();
+      const { plan, standing } = this.#job;
+      if (standing !== undefined)
+        await unlessAborted(standing.checkTable(plan.createJob(inspectingHost).sinks[0]!.table!, this.#login), signal);
       await this.#host.delivery.choose(this.#job, this.#beginning.store, this.#ending.signal);
       const crashWatch = await this.notices.watchCrashes(this.#host.delivery);
       // If the job was ended meanwhile, nothing would end this run.
@@ -511,85 +530,25 @@ export class RunningJob {
     else this.#settle.resolve();
   }
 
-  #startRun(lookUps: LookUp[], watches: Pick<JobRunOptions, "crashWatch" | "stepMarker">): JobRun {
-    const { clock, connectorsWith, forms, timers } = this.#options;
-    const connectors = this.#login === undefined ? this.#options.connectors : connectorsWith!(this.#login.registry);
-    const { name, plan, settings, subtasks } = this.#job;
-    const { connector: host, secrets } = this.#host;
-    const { logger } = host;
-    const ofSink = this.#host.ofSinks();
-    const ofPlan =
-      subtasks === undefined
-        ? this.#host.ofPlan(lookUps)
-        : this.#host.ofSubtask({ index: 0, count: subtasks.count }, settings, lookUps);
-    const run = new JobRun({
-      name,
-      plan: plan.createJob(ofPlan),
-      others: this.#otherSubtasks(),
-      store: this.#beginning.store.state,
-      scratch: this.#beginning.store.scratch,
-      mirrored: this.#beginning.store.mirrored,
-      isStoreTemporary: this.#beginning.store.isTemporary,
-      forms,
-      openSource: (source, ofSource) =>
-        source.open?.(ofSource) ??
-        connectors.of(source.table).source!(
-          secrets.note(source.table),
-          source.columns,
-          this.notices.hostOf(ofSource, source.table),
-        ),
-      openSink: (sink, number, ofRun) => {
-        const sinkHost = { ...ofSink(number), ...ofRun };
-        if (sink.open !== undefined) return sink.open(sinkHost);
-        const { table } = sink;
-        if (table === null) return this.#results!;
-        const opened = connectors.of(table).sink!(secrets.note(table), this.notices.hostOf(sinkHost, table));
-        return this.#job.standing?.wrapSink(opened, table, sinkHost) ?? opened;
-      },
-      host,
-      clock,
-      timers,
-      logger,
-      ...runSettingsOf(settings),
-      budget: this.#job.guard?.budget,
-      owner: this.owner,
-      proofs: this.proofs,
-      dropNotice: this.notices.drops,
-      ...watches,
-      noticeChanges: this.#job.standing && (() => this.notices.onChanges(this.#host.changedValues)),
-      provesFreshness: this.proofs !== undefined,
-    });
-    this.#run = run;
-    this.#phase = "RUNNING";
-    return run;
-  }
-
-  #otherSubtasks(): OtherSubtasksOptions | undefined {
-    const { threads, timers } = this.#options;
-    const { logger } = this.#host.connector;
-    const { name, settings, subtasks, timeZone } = this.#job;
-    if (subtasks === undefined) return undefined;
-    const skips = { records: this.#skips.records };
-    const job = {
-      ...settings,
+  #startRun(lookUps: LookUp[], watches: RunWatches): JobRun {
+    const parts = {
       id: this.id,
-      name,
-      timeZone,
-      program: subtasks.program,
-      login: this.#login?.data,
-      storedSecrets: this.#host.secrets.stored,
-      skips,
-      offsetMark: this.#host.connector.offsetMark,
-      ...oldDefaultsOf(new Checkpoints(this.#beginning.store.state)),
-      provesFreshness: this.proofs !== undefined,
+      job: this.#job,
+      owner: this.owner,
+      store: this.#beginning.store,
+      host: this.#host,
+      login: this.#login,
+      notices: this.notices,
+      proofs: this.proofs,
+      results: this.#results,
+      skips: this.#skips,
       aheadMsMax: this.#aheadMsMax,
+      replacesRows: this.#job.standing !== undefined || this.#recomputes,
+      onStop: (stop: TableStop) => this.#onStop(stop),
     };
-    const onCounts = (counts: JobCounts): void => this.#host.addCounts(counts);
-    const onInputNews = (news: InputNews) => {
-      if ("notice" in news) return this.notices.raise(news.notice);
-      return "gap" in news ? this.notices.onGap(news.gap) : this.#onStop(news.stop);
-    };
-    return { count: subtasks.count, job, threads: threads!, timers, logger, onCounts, onInputNews };
+    this.#run = newRun(parts, lookUps, watches, this.#options);
+    this.#phase = "RUNNING";
+    return this.#run;
   }
 
   /** The client of a SELECT looks at rows and not at notices, so only an error reaches it. */

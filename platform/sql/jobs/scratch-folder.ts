@@ -1,6 +1,7 @@
 // The folder for the records that one run of a job has evicted from memory. It is created when it is first needed.
 import { type Disk, DiskError, mebibyte } from "@blumfeld/core/base";
 import { BlockCache, type DiskStoreOptions, openDiskStore, type StateStore } from "@blumfeld/state";
+import { SqlError } from "../errors.ts";
 import { type ObjectForms, ScratchStore } from "../operators/index.ts";
 import type { ScratchSpace } from "./state-cache.ts";
 import type { TemporaryFolder } from "./temporary-folders.ts";
@@ -67,6 +68,13 @@ export class ScratchFolder implements ScratchSpace {
     }
   }
 
+  /** Like `open`, for a sink that cannot keep its rows in memory instead. */
+  openStore(bytes: number): ScratchStore["store"] {
+    const opened = this.open(bytes, false);
+    if (typeof opened !== "string") return opened.store;
+    throw new SqlError("run", `The table's new rows cannot be kept until they are complete, because ${opened}.`);
+  }
+
   /** Creates the folder for the other subtasks. If that fails, their records stay in memory. */
   directoryForSubtasks(): string | undefined {
     try {
@@ -82,6 +90,10 @@ export class ScratchFolder implements ScratchSpace {
     await this.#store?.close();
     await this.#folder?.remove();
     await this.#ofSubtasks?.remove();
+    this.#store = null;
+    this.#scratch = null;
+    this.#folder = null;
+    this.#ofSubtasks = null;
   }
 }
 

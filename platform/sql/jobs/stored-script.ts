@@ -51,6 +51,8 @@ export interface JobScript {
   readonly replacedId?: string | undefined;
   /** The job that is cancelled when this one has caught up. */
   readonly outdatedId?: string | undefined;
+  /** Whether the job has begun by computing the table of a CREATE TABLE … AS or a materialized table again. */
+  readonly recomputes?: true | undefined;
   readonly materialized?: TableNote | undefined;
 }
 

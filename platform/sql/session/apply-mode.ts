@@ -7,6 +7,8 @@ import { SettingReader } from "../setting-reader.ts";
 import type { Statement } from "../syntax/statements.ts";
 
 export const applySetting = "blumfeld.apply";
+/** The name of the project whose script is applied. Its jobs keep it, so that a later plan finds those that are left over. */
+export const projectSetting = "blumfeld.apply.project";
 /** Counts the rebuilds of a job. */
 export const generationSetting = "blumfeld.job.generation";
 

@@ -1,7 +1,12 @@
 // CREATE TABLE … AS in a JDBC catalog: creates the table in PostgreSQL, and starts the job that keeps it current.
 import { pathText, runError } from "../catalog/catalogs.ts";
 import { invalid, withKey } from "../catalog/check-table.ts";
-import { createPostgresTable, fitsPostgresTable, quotedPostgresName } from "../catalog/remote/postgres-table.ts";
+import {
+  createPostgresTable,
+  fitsPostgresTable,
+  postgresObstacleOf,
+  quotedPostgresName,
+} from "../catalog/remote/postgres-table.ts";
 import { jdbcOptionsOf, remoteTypeOf } from "../catalog/remote/remote-options.ts";
 import type { ObjectPath } from "../catalog/table.ts";
 import type { Statement } from "../syntax/statements.ts";
@@ -12,8 +17,10 @@ import type { JobApplier } from "./job-applier.ts";
 import { hasCommonSink } from "./job-change.ts";
 import { doubtsOf, type LiveSession } from "./live/live-session.ts";
 import { planFilling, planResult, type ResultStatement, resultTableOf } from "./live/result-table.ts";
+import { storedTableOf } from "./live/table-note.ts";
 import type { RemoteCatalogs } from "./remote-catalogs.ts";
 import type { SessionState } from "./state.ts";
+import { fixedPartError, isOfDefinedTable } from "./table-change.ts";
 
 type Creation = ResultStatement & { readonly kind: "createTable" };
 
@@ -90,7 +97,16 @@ export async function createDatabaseTable(
       return;
     }
     const fits = fitsPostgresTable(existing, table);
-    if (fits && mode !== "off" && writers().some(({ status }) => status.state !== "CANCELED")) return;
+    const applied = mode === "off" ? [] : writers().filter(({ status }) => status.state !== "CANCELED");
+    const former = applied.findLast(({ definition }) => isOfDefinedTable(definition));
+    const obstacle = former && postgresObstacleOf(existing, storedTableOf(former.definition).columns, table);
+    if (obstacle)
+      throw fixedPartError(
+        path,
+        obstacle,
+        `Choose another name, or change the table in PostgreSQL first. To start over, write STOP JOB '${former.id}' and drop the table there.`,
+      );
+    if (former !== undefined || (fits && applied.length > 0)) return;
     // This is what a crash between the table's creation and the start of its job leaves.
     if (fits && writer === undefined && !(await remote.results!.hasRows(path))) return;
     isSkipped = statement.ifNotExists;
@@ -101,9 +117,11 @@ export async function createDatabaseTable(
   });
   if (isSkipped) return doneExecution();
   if (mode !== "off")
-    return applier.apply(planned.job, planned.describe(), mode === "plan", [
-      ...doubtsOf(planned),
-      ...(table.primaryKey === null ? warnings : []),
-    ]);
+    return applier.apply(planned.job, planned.describe(), mode === "plan", {
+      definesTable: true,
+      doubts: [...doubtsOf(planned), ...(table.primaryKey === null ? warnings : [])],
+      // Every inferred column may be NULL, so this alone must not need the user's consent.
+      notes: table.primaryKey === null ? [] : warnings,
+    });
   return { ...planned.start(await live.admit(planned.describe())), warnings: [...planned.warnings, ...warnings] };
 }

@@ -1,7 +1,7 @@
 // Before a statement runs, looks for the tables that it names but nobody has created: if the session's cluster has a topic of this name, the topic becomes a
 // table.
 
-import { isDefault } from "../catalog/catalogs.ts";
+import { isDefault, lacksCluster } from "../catalog/catalogs.ts";
 import { ColumnUses } from "../catalog/column-uses.ts";
 import type { CatalogTable } from "../catalog/table.ts";
 import { readForm, shownForm, type TopicForm, writtenForm } from "../catalog/topic-forms.ts";
@@ -165,6 +165,19 @@ function chooseTables(statement: Statement, session: Session): boolean {
   // The statement fails. With the last form but one, it has all that it names, and no time that it takes for a string.
   const choices = groups.at(-1)!;
   apply(choices.at(-2) ?? choices[0]!, { ofTables: "rows", ofChanges: "rows" });
+  return false;
+}
+
+/** Whether the statement uses a Kafka table that names no brokers, also through a view. */
+export function needsOwnCluster(statement: Statement, { state }: Session): boolean {
+  if (statement.kind === "createTable" && statement.query !== null && lacksCluster(statement.options)) return true;
+  const parts = new Set<Statement | QueryNode>([statement]);
+  for (const part of parts)
+    for (const path of namedTables(part)) {
+      const table = state.catalogs.declared(path)?.table;
+      if (table?.kind === "view") parts.add(table.query);
+      else if (table !== undefined && lacksCluster(table.options)) return true;
+    }
   return false;
 }
 

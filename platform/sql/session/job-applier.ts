@@ -1,7 +1,10 @@
 // What `blum sql apply` asks of a session: its statements describe what should exist. A job that runs already is left
-// alone, changed in place, or rebuilt beside the old one, which is cancelled when the new one has caught up.
+// alone, changed in place, or rebuilt beside the old one, which is cancelled when the new one has caught up. The table of
+// a CREATE TABLE … AS follows the rule in table-change.ts instead.
 
 import { type Clock, type Disk, type Logger, type Random, sleep, type Timers } from "@blumfeld/core/base";
+import type { CatalogTable } from "../catalog/table.ts";
+import type { ConnectedTable } from "../connectors/connector.ts";
 import type { Connectors } from "../connectors/index.ts";
 import { SqlError } from "../errors.ts";
 import type { AbsentJobs } from "../jobs/absent-jobs.ts";
@@ -9,25 +12,30 @@ import type { JobGuard } from "../jobs/job-guard.ts";
 import { replaceJob } from "../jobs/job-replacement.ts";
 import { withOutdatedId } from "../jobs/job-swaps.ts";
 import type { Jobs, NewJob, RunningJob } from "../jobs/jobs.ts";
+import { inspectingHost } from "../jobs/runnable-plan.ts";
 import { changedScript, readJobScript } from "../jobs/stored-script.ts";
-import { stringType } from "../types/make.ts";
+import { markProject, stepExecution } from "./applied-step.ts";
 import { assumedIn, generationSetting, writerNameOf } from "./apply-mode.ts";
 import type { Execution } from "./execution.ts";
-import { fixedExecution } from "./executions.ts";
 import {
   hasCommonSink,
   inPlaceWarnings,
   isSameJob,
+  mixedStateNote,
   recoverySetting,
   sharedSinks,
   sinksOf,
   whyNotInPlace,
 } from "./job-change.ts";
 import { lateStarts } from "./late-starts.ts";
+import { storedTableOf } from "./live/table-note.ts";
+import type { Session } from "./session.ts";
 import type { GuardedJob, SessionGuard } from "./session-guard.ts";
-import { staleRows } from "./topic-doubts.ts";
+import { changeOf, fixedPartError, isOfDefinedTable, topicObstacleOf } from "./table-change.ts";
+import { staleRows, unorderedInput } from "./topic-doubts.ts";
 
 export interface JobApplierOptions {
+  readonly session: Session;
   readonly jobs: Jobs;
   readonly absentJobs?: AbsentJobs | undefined;
   readonly connectors: Connectors;
@@ -42,19 +50,24 @@ export interface JobApplierOptions {
 }
 
 interface Step {
-  readonly action: "unchanged" | "create" | "replace" | "rebuild";
-  /** The job that is unchanged, or is replaced in place. */
+  readonly action: "unchanged" | "create" | "replace" | "rebuild" | "recompute";
+  /** The job that is unchanged, or whose place the wanted one takes. */
   readonly current: RunningJob | null;
   /** The job to cancel when the wanted one has caught up. */
   readonly outdated: RunningJob | null;
   readonly reason: string | null;
   readonly warnings: readonly string[];
+  readonly notes?: readonly string[];
 }
 
-export const stepColumns = ["job", "action", "job id", "outdated job id", "reason", "warnings"].map((name) => ({
-  name,
-  type: stringType,
-}));
+export interface AppliedStatement {
+  /** Whether the statement is a CREATE TABLE … AS. */
+  readonly definesTable: boolean;
+  /** Further warnings, unless the job is unchanged. */
+  readonly doubts?: readonly string[];
+  /** Likewise, but these need no consent. */
+  readonly notes?: readonly string[];
+}
 
 const isLive = ({ status }: RunningJob): boolean => status.endedMs === null;
 const settingsOf = ({ script }: Pick<NewJob, "script">) => readJobScript(script).settings;
@@ -70,12 +83,11 @@ export class JobApplier {
     this.#options = options;
   }
 
-  /** `doubts`: further warnings, unless the job is unchanged. */
   async apply(
     job: NewJob,
     guarded: GuardedJob,
     isPlanOnly: boolean,
-    doubts: readonly string[] = [],
+    { definesTable, doubts = [], notes = [] }: AppliedStatement,
   ): Promise<Execution> {
     const title = settingsOf(job)["pipeline.name"] ?? [...sinksOf(job).values()].join(", ");
     if (this.#seen.has(title))
@@ -84,15 +96,27 @@ export class JobApplier {
         `The script has two jobs for ${title}. Give each its own 'pipeline.name' with SET.`,
       );
     this.#seen.add(title);
-    const step = await this.#stepFor(job, guarded, title);
-    const stale = step.current === null ? await staleRows(job, this.#options) : [];
+    const step = await this.#stepFor(job, guarded, title, definesTable);
+    const isRecomputed = step.action === "recompute";
+    const isNew = step.current === null && !isRecomputed;
+    const stale = isNew ? await staleRows(job, this.#options) : [];
+    const unordered = isNew || isRecomputed ? await unorderedInput(job, this.#options) : [];
     if (isPlanOnly) await this.#check(job, guarded, step);
     const running = isPlanOnly ? step.current : await this.#carryOut(job, guarded, step);
     const { action, outdated, reason } = step;
-    const warnings = action === "unchanged" ? step.warnings : [...step.warnings, ...stale, ...doubts];
-    return fixedExecution(stepColumns, [
-      [title, action, running?.id ?? null, outdated?.id ?? null, reason, warnings.join("\n")],
-    ]);
+    // Only a table that has right rows already has something to lose by an unknown order.
+    const more = action === "unchanged" ? [] : [...stale, ...doubts, ...(isRecomputed ? unordered : [])];
+    const remarks = action === "unchanged" ? [] : [...notes, ...(step.notes ?? []), ...(isNew ? unordered : [])];
+    const warnings = [...step.warnings, ...more];
+    return stepExecution(job, {
+      title,
+      action,
+      id: running?.id,
+      outdatedId: outdated?.id,
+      reason,
+      warnings,
+      notes: remarks,
+    });
   }
 
   /** Rejects if the user may not carry the step out. */
@@ -106,13 +130,13 @@ export class JobApplier {
   }
 
   /** The jobs that the wanted one stands for, the newest first. */
-  #predecessorsOf(job: NewJob): RunningJob[] {
+  #predecessorsOf(job: NewJob, definesTable: boolean): RunningJob[] {
     const name = settingsOf(job)["pipeline.name"];
-    const isMeant = ({ definition }: RunningJob): boolean =>
-      Boolean(definition.script) &&
-      definition.standing === undefined &&
-      settingsOf(definition)["pipeline.name"] === name &&
-      (name !== undefined || hasCommonSink(definition, job));
+    const isMeant = ({ definition }: RunningJob): boolean => {
+      if (!definition.script || definition.standing !== undefined) return false;
+      if (settingsOf(definition)["pipeline.name"] === name) return name !== undefined || hasCommonSink(definition, job);
+      return definesTable && hasCommonSink(definition, job) && isOfDefinedTable(definition);
+    };
     const all = this.#visibleJobs().filter(isMeant);
     // Stored jobs resume in any order.
     const live = all.filter(isLive).sort((one, other) => generationOf(other) - generationOf(one));
@@ -155,9 +179,9 @@ export class JobApplier {
     return jobs.all().filter((job) => guard?.sees(job) ?? true);
   }
 
-  async #stepFor(job: NewJob, guarded: GuardedJob, title: string): Promise<Step> {
-    const { admit, connectors, guard } = this.#options;
-    const found = this.#predecessorsOf(job);
+  async #stepFor(job: NewJob, guarded: GuardedJob, title: string, definesTable: boolean): Promise<Step> {
+    const { connectors, guard } = this.#options;
+    const found = this.#predecessorsOf(job, definesTable);
     const [current, outdated = null, third] = found;
     const isRebuilding =
       current !== undefined && generationOf(current) > (outdated === null ? 0 : generationOf(outdated));
@@ -174,29 +198,43 @@ export class JobApplier {
     // A job that has just ended may still be writing its last checkpoint.
     if (!isLive(current)) await Promise.allSettled([current.done]);
     const { definition, status } = current;
-    if (status.state !== "FAILED" && isSameJob(definition, job))
+    const change = definesTable && hasCommonSink(definition, job) ? changeOf(definition, job, this.#options) : null;
+    if (status.state !== "FAILED" && (change === null ? isSameJob(definition, job) : change.action === "unchanged"))
       return { ...nothing, action: "unchanged", current, outdated };
     for (const each of found) await guard?.mayReplace(each);
     const reason = whyNotInPlace(definition, job, connectors);
     const isLeft = this.#isLeft(current);
+    const hasState = isLive(current) || status.keptCheckpoint !== null || isLeft;
+    const cause = change && (change.reason ?? reason ?? (hasState ? null : "its job has ended without a checkpoint"));
+    const table = cause === null ? null : job.plan.createJob(inspectingHost).sinks[0]!.table!;
+    if (table !== null && outdated === null && connectors.of(table).abilities(table).canReplaceRows === true) {
+      refuseOtherRecords(storedTableOf(definition), table);
+      const warnings = await this.#startWarnings(job, guarded, found);
+      return {
+        action: "recompute",
+        current: isLive(current) || isLeft ? current : null,
+        outdated,
+        reason: cause,
+        warnings,
+      };
+    }
     if (isLeft && reason !== null)
       throw new SqlError(
         "run",
         `${title} cannot use the state of its failed job, because ${reason}. To delete that state and start over, write STOP JOB '${current.id}'.`,
       );
-    const hasState = isLive(current) || status.keptCheckpoint !== null || isLeft;
     if (!hasState) {
       const warning = `${title} has run before, as the job ${current.id}. The new job starts over, and may write the same rows again.`;
       return { ...nothing, action: "create", warnings: [warning] };
     }
-    if (reason === null)
-      return {
-        ...nothing,
-        action: "replace",
-        current,
-        outdated,
-        warnings: inPlaceWarnings(definition, job, connectors),
-      };
+    if (reason === null) {
+      const replacement = { ...nothing, action: "replace", current, outdated } as const;
+      if (change !== null && table === null) return replacement;
+      const warnings = inPlaceWarnings(definition, job, connectors);
+      if (table === null) return { ...replacement, warnings, notes: [mixedStateNote(definition, job) ?? []].flat() };
+      const kept = `${table.path[2]} would have to be computed again, because ${cause}, but its connector cannot replace rows. It keeps the results of the old query. To get only those of the new one, give the table another name.`;
+      return { ...replacement, warnings: [kept, ...warnings] };
+    }
     const shared = sharedSinks(definition, job);
     if (shared.length > 0 || outdated !== null)
       throw new SqlError(
@@ -205,11 +243,14 @@ export class JobApplier {
           ? `${title} cannot be changed in place, because ${reason}. To rebuild it beside the running job, let it write a new table in place of ${shared.join(", ")}, and give it the same 'pipeline.name'. Or end the job with STOP JOB '${current.id}', and empty its table.`
           : `${title} is being rebuilt. Wait for that, or end the rebuild with STOP JOB '${current.id}'.`,
       );
-    const warnings = [
-      ...(await lateStarts(job, await admit({ ...guarded, isQuery: true }), this.#options)),
-      ...this.#otherWriters(job, found),
-    ];
+    const warnings = await this.#startWarnings(job, guarded, found);
     return { action: "rebuild", current: null, outdated: isLive(current) ? current : null, reason, warnings };
+  }
+
+  /** The warnings for a job that reads its input anew, in place of these jobs. */
+  async #startWarnings(job: NewJob, guarded: GuardedJob, former: readonly RunningJob[]): Promise<string[]> {
+    const guard = await this.#options.admit({ ...guarded, isQuery: true });
+    return [...(await lateStarts(job, guard, this.#options)), ...this.#otherWriters(job, former)];
   }
 
   #otherWriters(job: NewJob, own: readonly RunningJob[]): string[] {
@@ -233,9 +274,15 @@ export class JobApplier {
     if (action === "unchanged") {
       // A rebuild that release 0.4 has begun does not name its outdated job.
       if (current !== null && outdated !== null) jobs.swaps.watch(current, outdated.id);
+      if (current !== null) await markProject(current, wanted, guard);
       return current;
     }
-    const script = withOutdatedId(wanted.script ?? "{}", outdated?.id);
+    // A job that is replaced in place may not have finished computing its table.
+    const recomputes = action === "recompute" || (current && readJobScript(current.definition.script).recomputes);
+    const keepsRule = recomputes === true && isOfDefinedTable(wanted);
+    const script = changedScript(withOutdatedId(wanted.script ?? "{}", outdated?.id), {
+      recomputes: keepsRule || undefined,
+    });
     const ownGuard = await admit(guarded);
     const jobWith = (settings: Readonly<Record<string, string>>): NewJob => ({
       ...withSettings({ ...wanted, script }, settings),
@@ -244,13 +291,14 @@ export class JobApplier {
     if (current === null)
       return jobs.start(jobWith(outdated === null ? {} : { [generationSetting]: `${generationOf(outdated) + 1}` }));
     await guard?.alter(current, null);
+    const generation = generationOf(current) > 0 && { [generationSetting]: `${generationOf(current)}` };
+    if (action === "recompute") {
+      await current.giveWay();
+      return replaceJob(jobs, current, jobWith({ ...generation }));
+    }
     const isKept = current.status.keptCheckpoint !== null;
     const folder = isKept ? current.status.keptCheckpoint : await current.handOver(jobs.handOverDirectory(wanted));
-    const generation = generationOf(current);
-    const settings = {
-      ...(folder !== null && { [recoverySetting]: folder }),
-      ...(generation > 0 && { [generationSetting]: `${generation}` }),
-    };
+    const settings = { ...(folder !== null && { [recoverySetting]: folder }), ...generation };
     try {
       const job = await replaceJob(jobs, current, jobWith(settings));
       if (folder !== null && !isKept) void this.#removeWhenCopied(folder, job);
@@ -278,6 +326,12 @@ export class JobApplier {
       if (!stop.signal.aborted) logger.warn({ folder, err: error }, "the state of a replaced job could not be removed");
     }
   }
+}
+
+/** Throws if a topic with the old table's records cannot take those of the wanted one. */
+function refuseOtherRecords(old: CatalogTable, { path, table }: ConnectedTable): void {
+  const obstacle = table.options.get("connector") === "upsert-kafka" ? topicObstacleOf(old, table) : null;
+  if (obstacle !== null) throw fixedPartError(path, obstacle, "Choose another topic.");
 }
 
 const generationOf = ({ definition }: RunningJob): number => Number(settingsOf(definition)[generationSetting] ?? 0);

@@ -8,7 +8,7 @@ import type { NewJob } from "../jobs/jobs.ts";
 import { inspectingHost } from "../jobs/runnable-plan.ts";
 import { claimParts, jobShapes, newParts } from "../jobs/state-parts.ts";
 import { readJobScript } from "../jobs/stored-script.ts";
-import { applySetting, assumedSetting, generationSetting } from "./apply-mode.ts";
+import { applySetting, assumedSetting, generationSetting, projectSetting } from "./apply-mode.ts";
 
 export type Definition = Pick<NewJob, "plan" | "script" | "settings" | "timeZone">;
 
@@ -19,6 +19,7 @@ const startSettings = new Set([
   applySetting,
   assumedSetting,
   generationSetting,
+  projectSetting,
   recoverySetting,
   "execution.savepoint.path",
 ]);
@@ -55,7 +56,7 @@ const bareAddress = (value = ""): string =>
     .replace(/\?.*/s, "")
     .replaceAll(";", ",");
 
-function isSameTable(one: ConnectedTable, other: ConnectedTable): boolean {
+export function isSameTable(one: ConnectedTable, other: ConnectedTable): boolean {
   const names = [...one.table.options.keys(), ...other.table.options.keys()];
   const agrees = (name: string): boolean => {
     const first = bareAddress(one.table.options.get(name));
@@ -135,6 +136,17 @@ export function inPlaceWarnings(old: Definition, wanted: Definition, connectors:
       `The rows of ${[...sinksOf(wanted).values()].join(", ")} keep the values of the old query until their keys change again.`,
     );
   return warnings;
+}
+
+/** Says so if a step of the new job would continue with state that the old job has computed from other rows. */
+export function mixedStateNote(old: Definition, wanted: Definition): string | null {
+  const stored = old.plan.createJob(inspectingHost).shapes ?? [];
+  const mixed = wanted.plan
+    .createJob(inspectingHost)
+    .shapes?.find(({ state, whole }) => state !== null && !stored.some((each) => each.whole === whole));
+  return mixed === undefined
+    ? null
+    : `${mixed.title} keeps the state of the old INSERT, so its results will mix both versions. A table that CREATE TABLE … AS defines is computed again instead.`;
 }
 
 /** The filters and computed columns through which rows may pass again when they change. */

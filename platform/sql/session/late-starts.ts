@@ -4,6 +4,7 @@ import { ClusterLogin } from "../connectors/kafka/cluster-login.ts";
 import type { JobGuard } from "../jobs/job-guard.ts";
 import { JobHost, type JobHostOptions } from "../jobs/job-host.ts";
 import type { NewJob } from "../jobs/jobs.ts";
+import { offsetMarkOf } from "../jobs/offset-mark.ts";
 import { inspectingHost } from "../jobs/runnable-plan.ts";
 
 type Ports = Pick<JobHostOptions, "clock" | "logger" | "random" | "timers"> & { readonly connectors: Connectors };
@@ -17,6 +18,8 @@ export async function lateStarts(job: NewJob, guard: JobGuard | undefined, ports
     name: job.name,
     timeZone: job.timeZone,
     login: () => login,
+    // A job that would refuse its group's offsets must fail here, while the old one still has its state.
+    offsetMark: offsetMarkOf(job.plan.createJob(inspectingHost), job.settings),
     print() {},
   });
   const warnings: string[] = [];

@@ -22,7 +22,7 @@ import { chosenZoneName, sessionZoneName, timeZoneSetting } from "../values/sess
 import type { Row } from "../values/value.ts";
 import { applyModeOf, generationSetting, repeatable, writerNameOf } from "./apply-mode.ts";
 import { createDatabaseTable, isDatabaseTable } from "./database-table.ts";
-import { topicHints } from "./discover.ts";
+import { needsOwnCluster, topicHints } from "./discover.ts";
 import type { Execution, StatementRunner } from "./execution.ts";
 import { doneExecution, fixedExecution, jobExecution, queryExecution } from "./executions.ts";
 import { JobApplier } from "./job-applier.ts";
@@ -133,6 +133,7 @@ export class LocalRunner implements StatementRunner {
       shared: guard?.catalog?.shared,
       ...(options.settings && { settings: options.settings }),
     });
+    if (!guard?.topicUser) this.session.state.catalogs.cluster = options.cluster;
     this.session.state.catalogs.modules = {
       allows: (place) => guard?.modules.allows(place) ?? true,
       require: (place) => {
@@ -156,7 +157,12 @@ export class LocalRunner implements StatementRunner {
         return this.#admit(query, (own) => own?.gateway ?? options.gateway);
       },
     });
-    this.#applier = new JobApplier({ ...options, guard, admit: (job) => this.#admit(job, (own) => own) });
+    this.#applier = new JobApplier({
+      ...options,
+      session: this.session,
+      guard,
+      admit: (job) => this.#admit(job, (own) => own),
+    });
     this.#live = {
       ...options,
       session: this.session,
@@ -190,6 +196,9 @@ export class LocalRunner implements StatementRunner {
   /** Fetches the tables that the statement names from their catalogs. A table that nobody has created may be a topic. */
   async discover(statement: Statement): Promise<void> {
     await this.#remote.fetch(statement);
+    const findUser = this.#options.guard?.topicUser;
+    if (findUser && needsOwnCluster(statement, this.session))
+      this.session.state.catalogs.cluster = { "bootstrap.servers": (await findUser()).login.data.bootstrapServers };
     await this.#options.discover?.(statement, this.session);
   }
 
@@ -226,7 +235,8 @@ export class LocalRunner implements StatementRunner {
       return { ...planned, warnings: [...(planned.warnings ?? []), ...this.#materialized.viewWarningsOf(statement)] };
     }
     try {
-      if (mode !== "off") return await this.#applier.apply(planned.job, planned.describe(), mode === "plan");
+      const applied = { definesTable: statement.kind === "createTable" };
+      if (mode !== "off") return await this.#applier.apply(planned.job, planned.describe(), mode === "plan", applied);
       const isNewWriter = planned.job.results === null && this.#options.resumesByName !== true;
       const stale = isNewWriter ? await staleRows(planned.job, this.#live) : [];
       if (isNewWriter) this.#refuseIfClosed();
@@ -252,7 +262,7 @@ export class LocalRunner implements StatementRunner {
   #undoOf({ isTemporary, name }: Statement & { readonly kind: "createTable" }): () => void {
     const { catalogs } = this.session.state;
     const path = catalogs.complete(name);
-    const old = catalogs.find(path);
+    const old = catalogs.declared(path);
     return () => {
       catalogs.dropTable(path, "table", isTemporary, true);
       if (old?.isTemporary === isTemporary && catalogs.find(path)?.isTemporary !== isTemporary)

@@ -1,5 +1,5 @@
 // Materialized tables in virtual time, with maps in place of topics.
-import { Admin, Consumer } from "@blumfeld/client";
+import { Admin } from "@blumfeld/client";
 import { seededRandom, sleep } from "@blumfeld/core/base";
 import { MemoryDisk } from "@blumfeld/host/disk";
 import { VirtualTime } from "@blumfeld/host/simulated";
@@ -7,7 +7,6 @@ import { afterEach, expect, test, vi } from "vitest";
 import { type Connector, type ConnectorHost, insertsOnly, type Sink } from "../connectors/connector.ts";
 import { rowKinds } from "../operators/index.ts";
 import { SqlEngine } from "./engine.ts";
-import { liveKeys } from "./live/replacing-sink.ts";
 import { TableTopic } from "./live/table-topic.ts";
 
 afterEach(() => void vi.restoreAllMocks());
@@ -25,15 +24,15 @@ const newCluster = () => ({
 });
 type Cluster = ReturnType<typeof newCluster>;
 
-function sinkInto(cluster: Cluster, primaryKey: readonly number[]): Sink {
+function sinkInto(cluster: Cluster, primaryKey: readonly number[], replacesRows = false): Sink {
+  let isStaging = false;
   const pending: [string, string | null][] = [];
   const nothing = async () => {};
   const transaction = {
     open: async () => cluster.checkpoint,
-    send: ({ key }: { key: Buffer }) => pending.push([String(key), null]),
-    room: () => null,
-    flush: nothing,
     async commit(checkpoint: number) {
+      if (isStaging) cluster.rows!.clear();
+      isStaging = false;
       for (const [key, value] of pending.splice(0))
         if (value === null) cluster.rows!.delete(key);
         else cluster.rows!.set(key, value);
@@ -42,6 +41,9 @@ function sinkInto(cluster: Cluster, primaryKey: readonly number[]): Sink {
   };
   return {
     transaction,
+    get isStaging() {
+      return isStaging;
+    },
     onRow(kind, row) {
       const isAdded = kind === rowKinds.insert || kind === rowKinds.updateAfter;
       pending.push([primaryKey.map((at) => row[at]).join(), isAdded ? row.join() : null]);
@@ -49,8 +51,10 @@ function sinkInto(cluster: Cluster, primaryKey: readonly number[]): Sink {
     onWatermark() {},
     onIdle() {},
     room: () => null,
-    prepare: async () => null,
-    open: nothing,
+    prepare: async () => Buffer.of(1),
+    async open(prepared) {
+      isStaging = replacesRows && prepared === null && cluster.rows!.size > 0;
+    },
     commit: nothing,
     close: nothing,
   };
@@ -75,14 +79,6 @@ function simulateTopic(cluster: Cluster): void {
   ] as never);
   vi.spyOn(Admin.prototype, "listOffsets").mockImplementation(
     async ([place]) => [{ offset: place!.spec === "earliest" ? cluster.firstOffset : cluster.input.length }] as never,
-  );
-  vi.spyOn(Consumer.prototype, "assignTopics").mockResolvedValue([]);
-  vi.spyOn(Consumer.prototype, "endOffsets").mockImplementation(async (_partitions, options) => {
-    expect(options?.isReadCommitted).toBe(false);
-    return [];
-  });
-  vi.spyOn(Consumer.prototype, "messages").mockImplementation(
-    () => [...cluster.rows!].map(([key, value]) => ({ partition: 0, key: Buffer.from(key), value })) as never,
   );
 }
 
@@ -116,9 +112,13 @@ async function gatewayOn(cluster = newCluster(), disk = new MemoryDisk(), seed =
   });
   const upserts: Connector = {
     name: "upsert-kafka",
-    abilities: () => ({ ...insertsOnly(false), accepts: [rowKinds.insert, rowKinds.updateAfter, rowKinds.delete] }),
+    abilities: () => ({
+      ...insertsOnly(false),
+      accepts: [rowKinds.insert, rowKinds.updateAfter, rowKinds.delete],
+      canReplaceRows: true,
+    }),
     source: numbers("upsert-kafka", false).source,
-    sink: ({ primaryKey }) => sinkInto(cluster, primaryKey),
+    sink: ({ primaryKey }, host) => sinkInto(cluster, primaryKey, host.replacesRows),
   };
   const ports = { clock: time, timers, random: seededRandom(seed), disk };
   const engine = new SqlEngine(
@@ -358,19 +358,6 @@ test("an ordinary table is not called a view if a materialized one wants its nam
   expect(warnings).toEqual([]);
 });
 
-test("the keys to delete are all found, however little memory there is", async () => {
-  async function* records() {
-    for (const [key, value] of ["a1", "b1", "a2", "b", "c1"])
-      yield { partition: 0, key: Buffer.from(key!), value: value ?? null };
-  }
-  const keysWith = async (bytesMax: number) => {
-    let keys = "";
-    for await (const { key } of liveKeys(records(), bytesMax)) keys += key;
-    return keys;
-  };
-  expect([await keysWith(134), await keysWith(133)]).toEqual(["ac", "abac"]);
-});
-
 const inTopic = (connector: string) =>
   `WITH ('connector' = '${connector}', 'topic' = 'a', 'properties.bootstrap.servers' = '127.0.0.1:1')`;
 
@@ -442,7 +429,7 @@ test("a query warns of a table that is being computed, is suspended or has a not
   expect(await warningsAfter(create())).toEqual([]);
   cluster.lag = 1;
   expect(await warningsAfter()).toEqual([]);
-  expect(await warningsAfter(alter("REFRESH"))).toEqual([expect.stringContaining("has not caught up")]);
+  expect(await warningsAfter(alter("REFRESH"))).toEqual([expect.stringContaining("is being computed again")]);
   cluster.lag = 0;
   expect(await warningsAfter()).toEqual([]);
   const { notices } = jobs().find(({ name }) => name === "m")!;

@@ -8,13 +8,15 @@ import type { ConnectedTable } from "../connectors/connector.ts";
 import type { ClusterLogin } from "../connectors/kafka/cluster-login.ts";
 import { type JobGuard, tablesOf } from "../jobs/job-guard.ts";
 import type { NewJob, RunningJob } from "../jobs/jobs.ts";
+import { changedScript } from "../jobs/stored-script.ts";
+import { parseScript } from "../syntax/index.ts";
 import { nodesOf } from "../syntax/nodes.ts";
 import type { InsertNode, Statement, StatementOf } from "../syntax/statements.ts";
 import { stringType } from "../types/index.ts";
+import { markProject, stepExecution } from "./applied-step.ts";
 import { applyModeOf } from "./apply-mode.ts";
 import type { Execution } from "./execution.ts";
 import { doneExecution, fixedExecution } from "./executions.ts";
-import { stepColumns } from "./job-applier.ts";
 import { hasCommonSink } from "./job-change.ts";
 import { lateStarts } from "./late-starts.ts";
 import { checkpointMsFor, freshnessMsOf } from "./live/freshness.ts";
@@ -31,8 +33,8 @@ import {
 import type { TableJobs } from "./live/table-jobs.ts";
 import { noteOf, storedTableOf, withNote } from "./live/table-note.ts";
 import { TableTopic } from "./live/table-topic.ts";
-import { changeOf, definitionIn, partialInputSetting } from "./table-change.ts";
-import { deletedInput } from "./topic-doubts.ts";
+import { changeOf, fixedPartError, partialInputSetting, type TableChange, topicObstacleOf } from "./table-change.ts";
+import { deletedInput, unorderedInput } from "./topic-doubts.ts";
 
 /** How long a statement waits for its table's rows. */
 const fillMsMax = 10_000;
@@ -97,6 +99,10 @@ export class MaterializedTables {
     const warnings = notices.map(({ text }) => `The materialized table ${name} has a notice: ${text}`);
     if (state !== "RUNNING" && state !== "FINISHED")
       warnings.push(`The job of ${name} is ${state}, so its rows may be partial or outdated. See blum sql jobs.`);
+    else if (job.isRecomputing)
+      warnings.push(
+        `The table ${name} is being computed again, and has its former rows until then. blum sql jobs shows the lag.`,
+      );
     else if (this.#jobs.isFilling(job))
       warnings.push(
         `The job of ${name} has not caught up yet, so its rows may be partial. blum sql jobs shows its lag.`,
@@ -191,11 +197,11 @@ export class MaterializedTables {
     const { guarded, job: wanted } = planned;
     if (this.#applied.has(wanted.name))
       throw invalid(`The script has two materialized tables ${wanted.name}. Remove one.`);
-    const change = old === undefined ? "create" : changeOf(old.definition, wanted, this.#live);
+    const change = old && this.#changeOf(old.definition, wanted);
     const hasFailed = old?.status.state === "FAILED";
-    const action = change === "unchanged" && hasFailed ? "replace" : change;
+    const action = change?.action === "unchanged" && hasFailed ? "retime" : (change?.action ?? "create");
     if (old !== undefined && action !== "unchanged") await guard?.mayReplace(old);
-    const isNew = action === "create" || action === "recompute" || action === "handOver";
+    const isNew = action === "create" || action === "recompute" || action === "replace";
     if (isNew) await guard?.mayStart(guarded, 0);
     await using topic = new TableTopic(storedTableOf(wanted), login);
     const buckets = definition.distribution?.buckets ?? null;
@@ -208,25 +214,43 @@ export class MaterializedTables {
     const losses =
       action === "recompute" ? await this.#losses(old!, wanted, await admit({ ...guarded, isQuery: true })) : [];
     if (action === "create") losses.push(...(await deletedInput(wanted, this.#live)));
+    const unordered = action === "create" || action === "recompute" ? await unorderedInput(wanted, this.#live) : [];
     let job = old;
-    if (mode !== "plan" && action === "replace") {
+    if (mode === "run" && !isNew) await markProject(old!, wanted, guard);
+    if (mode !== "plan" && action === "retime") {
       await this.#jobs.retime(old!, noteOf(wanted), wanted.settings.checkpointIntervalMs);
       if (hasFailed) job = await this.#jobs.resume(old!);
     }
     if (mode !== "plan" && isNew) {
       await topic.declare(buckets);
-      job = await this.#start(planned, old, action === "handOver");
+      job = await this.#start(planned, old, action === "replace");
     }
-    if (mode === "off") return this.#filled(job!, doneExecution(), [...planned.warnings, ...losses]);
+    if (mode === "off") return this.#filled(job!, doneExecution(), [...planned.warnings, ...losses, ...unordered]);
     this.#applied.set(wanted.name, wanted);
-    const reason = action === "recompute" ? "its state does not fit the new definition" : null;
-    const shown = action === "handOver" ? "replace" : action;
-    const warnings = [...(isNew ? doubtsOf(planned) : []), ...losses];
-    return fixedExecution(stepColumns, [[wanted.name, shown, job?.id ?? null, null, reason, warnings.join("\n")]]);
+    const reason = change?.reason ?? null;
+    const shown = action === "retime" ? "replace" : action;
+    const warnings = [...(isNew ? doubtsOf(planned) : []), ...losses, ...(action === "recompute" ? unordered : [])];
+    const notes = action === "create" ? unordered : [];
+    return stepExecution(wanted, { title: wanted.name, action: shown, id: job?.id, reason, warnings, notes });
+  }
+
+  /** Throws if the topic cannot take the new rows. */
+  #changeOf(old: Omit<NewJob, "results">, wanted: NewJob): TableChange {
+    const bucketsOf = (job: Pick<NewJob, "script">) => definitionIn(job).distribution?.buckets ?? null;
+    const obstacle =
+      bucketsOf(old) === bucketsOf(wanted)
+        ? topicObstacleOf(storedTableOf(old), storedTableOf(wanted))
+        : "its number of buckets";
+    if (obstacle !== null)
+      throw fixedPartError(noteOf(old).path, obstacle, "Drop the table first, or choose another name.");
+    const change = changeOf(old, wanted, this.#live);
+    const hasOtherText = change.action === "unchanged" && noteOf(old).statement !== noteOf(wanted).statement;
+    return hasOtherText ? { action: "retime", reason: null } : change;
   }
 
   async #start({ guarded, job }: PlannedTable, old: RunningJob | undefined, keepsState: boolean): Promise<RunningJob> {
-    const script = withNote(job.script!, { state: noteOf(old?.definition ?? job).state });
+    const noted = withNote(job.script!, { state: noteOf(old?.definition ?? job).state });
+    const script = old === undefined ? noted : changedScript(noted, { recomputes: true });
     return this.#jobs.start({ ...job, script, guard: await this.#live.admit(guarded) }, old, keepsState);
   }
 
@@ -317,6 +341,8 @@ export class MaterializedTables {
     return { ...doneExecution(), warnings };
   }
 }
+
+const definitionIn = (job: Pick<NewJob, "script">): Definition => parseScript(noteOf(job).statement)[0] as Definition;
 
 function refuseDropped({ definition, name }: RunningJob): void {
   if (noteOf(definition).state === "dropped")

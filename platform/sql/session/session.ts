@@ -252,7 +252,7 @@ export class Session {
     const { catalogs } = this.state;
     const { ifNotExists, isTemporary, name, query, replaces } = statement;
     const path = catalogs.complete(name);
-    const old = catalogs.find(path);
+    const old = catalogs.declared(path);
     if (replaces === "always" && old === null) throw runError(`There is no table ${pathText(path)} to replace.`);
     if (query === null) {
       catalogs.createTable(path, createTable(statement, catalogs, this.#functions), isTemporary, ifNotExists);

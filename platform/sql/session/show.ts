@@ -25,7 +25,7 @@ type Found = NonNullable<ReturnType<Catalogs["find"]>>;
 /** @throws SqlError of the stage "run" if there is no such table or view. */
 export function tableOf(catalogs: Catalogs, name: ObjectName): Found {
   const path = catalogs.complete(name);
-  const found = catalogs.find(path);
+  const found = catalogs.declared(path);
   if (found === null) throw runError(`There is no table or view ${pathText(path)}. SHOW TABLES lists them.`);
   return found;
 }

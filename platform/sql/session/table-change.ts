@@ -1,91 +1,192 @@
-// Compares a materialized table with the definition that it should get.
+// The one rule for changing a table that a query defines, wherever it is stored: the table keeps its state if the change
+// cannot affect its rows, and is computed again otherwise.
 import { isDeepStrictEqual } from "node:util";
-import { type Catalogs, defaultCatalogName, pathText, runError } from "../catalog/catalogs.ts";
-import { withoutStatementSecrets } from "../catalog/secret-options.ts";
+import { type Catalogs, defaultCatalogName, keyOf, pathText, runError } from "../catalog/catalogs.ts";
+import { withoutSecrets } from "../catalog/secret-options.ts";
 import type { CatalogTable, Column } from "../catalog/table.ts";
-import { readJobScript } from "../jobs/stored-script.ts";
+import type { ConnectedTable } from "../connectors/connector.ts";
+import { inspectingHost } from "../jobs/runnable-plan.ts";
+import { changedScript, readJobScript } from "../jobs/stored-script.ts";
+import { SettingReader } from "../setting-reader.ts";
 import { parseScript } from "../syntax/index.ts";
-import { typeText } from "../types/index.ts";
-import { isSameJob, type Definition as Job, whyNotInPlace } from "./job-change.ts";
+import { nodesOf } from "../syntax/nodes.ts";
+import type { Statement } from "../syntax/statements.ts";
+import type { PlacedCall } from "../syntax/tree.ts";
+import { orNull, typeText } from "../types/index.ts";
+import { isSameJob, isSameTable, type Definition as Job, whyNotInPlace } from "./job-change.ts";
 import { checkpointSetting } from "./live/freshness.ts";
 import type { LiveSession } from "./live/live-session.ts";
-import type { Definition } from "./live/table-definition.ts";
-import { noteOf, storedTableOf } from "./live/table-note.ts";
+import { storedTableOf } from "./live/table-note.ts";
 
 /** Lets a table be computed again although records of its input are gone. */
 export const partialInputSetting = "blumfeld.materialized-table.accept-partial-input";
 
-export const definitionIn = (job: Job): Definition => parseScript(noteOf(job).statement)[0] as Definition;
+export type TableChange =
+  /** `retime`: only the checkpoints' interval differs. `replace`: a new job continues with the state. */
+  | { readonly action: "unchanged" | "retime" | "replace"; readonly reason: null }
+  | { readonly action: "recompute"; readonly reason: string };
+
+type Ports = Pick<LiveSession, "connectors" | "session">;
+
+/** Whether the job is that of a CREATE TABLE … AS. In a database, that has become a temporary table and an INSERT. */
+export function isOfDefinedTable({ plan, script }: Job): boolean {
+  const { statements } = readJobScript(script);
+  if (parseScript(statements.at(-1) ?? "")[0]?.kind === "createTable") return true;
+  const path = plan.createJob(inspectingHost).sinks[0]?.table?.path;
+  if (path === undefined || path[0] === defaultCatalogName) return false;
+  return statements.some((text) => text.startsWith(`CREATE TEMPORARY TABLE ${pathText(path)} `));
+}
+
+/** Both jobs must write the same table. */
+export function changeOf(old: Job, wanted: Job, { connectors, session }: Ports): TableChange {
+  const found = foundTablesIn(session.state.catalogs);
+  const reason = otherRowsReason(old, wanted, found);
+  if (reason !== null) return { action: "recompute", reason };
+  if (isSameJob(withoutPace(old, found), withoutPace(wanted, found))) {
+    const hasSamePace = old.settings.checkpointIntervalMs === wanted.settings.checkpointIntervalMs;
+    return { action: hasSamePace ? "unchanged" : "retime", reason: null };
+  }
+  const misfit = whyNotInPlace(old, wanted, connectors);
+  return misfit === null ? { action: "replace", reason: null } : { action: "recompute", reason: misfit };
+}
 
 /**
- * `replace`: the job stays. `handOver`: a new job gets its state. `recompute`: a new job replaces all rows. Throws if
- * the topic cannot take them.
+ * The tables that nobody has declared: topics and materialized tables. Their columns and watermarks follow their
+ * records, which is no change of a query.
  */
-export function changeOf(
-  old: Job,
-  wanted: Job,
-  { connectors, session }: LiveSession,
-): "unchanged" | "replace" | "handOver" | "recompute" {
-  const bucketsOf = (job: Job) => definitionIn(job).distribution?.buckets ?? null;
-  const obstacle =
-    bucketsOf(old) === bucketsOf(wanted)
-      ? obstacleOf(storedTableOf(old), storedTableOf(wanted))
-      : "its number of buckets";
-  if (obstacle !== null)
-    throw runError(
-      `${pathText(noteOf(old).path)} can get more columns, but ${obstacle} must stay, because its topic has records and readers. Drop the table first, or choose another name.`,
-    );
-  const before = essenceOf(old, session.state.catalogs);
-  const after = essenceOf(wanted, session.state.catalogs);
-  if (!isSameJob(before, after)) {
-    const isSameQuery = isDeepStrictEqual(queryOf(before), queryOf(after));
-    return isSameQuery && whyNotInPlace(old, wanted, connectors) === null ? "handOver" : "recompute";
+function foundTablesIn({ materialized, topics }: Catalogs): ReadonlySet<string> {
+  const ofTopics = [...topics.tables.keys()].map((name) => keyOf([defaultCatalogName, "default_database", name]));
+  return new Set([...ofTopics, ...materialized.keys()]);
+}
+
+function withoutPace(job: Job, found: ReadonlySet<string>): Job {
+  const { settings, statements } = readJobScript(job.script);
+  const script = changedScript(null, {
+    settings: { ...settings, [checkpointSetting]: "", [partialInputSetting]: "", "table.dml-sync": "" },
+    statements: statements.filter((text) => ![...found].some((name) => text.startsWith(`CREATE TABLE ${name} `))),
+  });
+  return { ...job, script };
+}
+
+/** Says why the jobs may compute different rows from the same input. Null: they cannot. */
+function otherRowsReason(old: Job, wanted: Job, found: ReadonlySet<string>): string | null {
+  if (queryOf(old) !== queryOf(wanted)) return "its query has changed";
+  if (!isDeepStrictEqual(shapeOf(storedTableOf(old)), shapeOf(storedTableOf(wanted))))
+    return "its columns have changed";
+  const before = inputsOf(old);
+  for (const input of inputsOf(wanted)) {
+    const name = keyOf(input.table.path);
+    const earlier = before.filter(({ table }) => keyOf(table.path) === name);
+    const isSame = found.has(name) ? hasSameTopic : isSameInput;
+    if (!earlier.some((each) => isSame(each, input))) return `the definition of ${input.table.path[2]} has changed`;
   }
-  const hasSamePace = old.settings.checkpointIntervalMs === wanted.settings.checkpointIntervalMs;
-  return hasSamePace && noteOf(old).statement === noteOf(wanted).statement ? "unchanged" : "replace";
+  return changedSettingOf(old, wanted);
 }
 
-/** The statements that decide a job's rows, without passwords and without the functions that they do not name. */
-function queryOf({ script }: Job): string[] {
-  const { statements } = readJobScript(script!);
-  const functionIn = (text: string): string | undefined => {
-    const [statement] = parseScript(text);
-    return statement?.kind === "createFunction" ? statement.name.path.at(-1) : undefined;
+/** Statements that differ only in their layout, their comments or the case of keywords give the same text. */
+const treeText = (tree: unknown): string =>
+  JSON.stringify(tree, (_name, value: unknown) => {
+    const isPlace = typeof value === "object" && value !== null && "endColumn" in value && "endLine" in value;
+    if (isPlace) return undefined;
+    return typeof value === "bigint" ? `${value}n` : value instanceof Map ? [...value] : value;
+  });
+
+/** The job's query with its views, and the functions that any statement of the job calls. */
+function queryOf({ script }: Job): string {
+  const statements = readJobScript(script).statements.flatMap((text) => parseScript(text));
+  const called = new Set(
+    statements.flatMap((each) => nodesOf<PlacedCall>(each, "call")).map(({ path }) => path.at(-1)!.toLowerCase()),
+  );
+  const partOf = (statement: Statement): unknown[] => {
+    if (statement.kind === "createFunction")
+      return called.has(statement.name.path.at(-1)!.toLowerCase()) ? [{ ...statement, text: "" }] : [];
+    if (statement.kind === "createView") return [[statement.name.path, statement.columns, statement.query]];
+    if (statement.kind === "use") return [statement.name.path];
+    return "query" in statement && statement.query !== null ? [statement.query] : [];
   };
-  const callers = statements
-    .filter((text) => functionIn(text) === undefined)
-    .join()
-    .toLowerCase();
-  return statements
-    .filter((text) => callers.includes(functionIn(text) ?? ""))
-    .map((text) => withoutStatementSecrets(text));
+  return treeText(statements.flatMap(partOf));
 }
 
-function obstacleOf(old: CatalogTable, wanted: CatalogTable): string | null {
+const textOf = ({ name, type }: Column): string => `${name} ${typeText(orNull(type))}`;
+const shapeOf = ({ columns, primaryKey }: CatalogTable) => [columns.map(textOf), primaryKey?.columns];
+
+interface Input {
+  readonly table: ConnectedTable;
+  /** The columns that the job reads, as indexes of the table's. */
+  readonly columns: readonly number[];
+}
+
+function inputsOf({ plan }: Job): Input[] {
+  const lookedUp: Input[] = [];
+  const { sources } = plan.createJob({
+    ...inspectingHost,
+    openLookUp(table, key, columns) {
+      lookedUp.push({ table, columns: [...key, ...columns] });
+      return () => {};
+    },
+  });
+  return [...sources, ...lookedUp];
+}
+
+const hasSameTopic = (one: Input, other: Input): boolean =>
+  ["connector", "topic"].every((name) => one.table.table.options.get(name) === other.table.table.options.get(name));
+
+/** Logins, addresses and tuning. `isSameTable` compares the addresses. */
+const neutralOption =
+  /^(properties\.(?!isolation\.level)|sink\.|lookup\.|url$|username$|scan\.(fetch-size|topic-partition-discovery\.))|-confluent\.(url|properties\.|ssl\.|[\w-]*auth)/;
+/** In the other formats, a column's place counts, and so do the columns that the job does not read. */
+const formatByName = /(^|-)json$|-confluent$|^parquet$/;
+
+function isSameInput(one: Input, other: Input): boolean {
+  const meaningOf = ({ columns, table: connected }: Input): string => {
+    const { columns: declared, options, primaryKey, watermark } = connected.table;
+    const formats = [...options].filter(([name]) => /^(key\.|value\.)?format$/.test(name));
+    const isByName = formats.every(([, format]) => formatByName.test(format));
+    const read = isByName ? columns.map((at) => connected.columns[at]!) : connected.columns;
+    return treeText([
+      read.map(({ metadata, name, type }) => [name, typeText(type), metadata]),
+      declared.flatMap(({ computed, name }) => (computed === undefined ? [] : [[name, computed]])),
+      [primaryKey?.columns, watermark],
+      [...withoutSecrets(options)].filter(([name]) => !neutralOption.test(name)).sort(),
+    ]);
+  };
+  return isSameTable(one.table, other.table) && meaningOf(one) === meaningOf(other);
+}
+
+const ttlSetting = "table.exec.state.ttl";
+/** These decide which rows reach the table, or with which values. */
+const rowSettings = /^table\.exec\.(sink\.\S*enforcer|sort\.default-limit|source\.cdc-events-duplicate)$/;
+
+function changedSettingOf(old: Job, wanted: Job): string | null {
+  const before = readJobScript(old.script).settings;
+  const after = readJobScript(wanted.script).settings;
+  const ttlOf = (settings: typeof before): number =>
+    new SettingReader(new Map(Object.entries(settings))).duration(ttlSetting, 0) || Number.POSITIVE_INFINITY;
+  // A shorter time makes the job forget more from now on, but a longer one cannot bring back what it has forgotten.
+  if (ttlOf(after) > ttlOf(before)) return `'${ttlSetting}' may have removed state that is needed now`;
+  const name = Object.keys({ ...before, ...after }).find(
+    (each) => rowSettings.test(each) && before[each] !== after[each],
+  );
+  return name === undefined ? null : `'${name}' has changed`;
+}
+
+/** The refusal of a change that the readers of a table could not follow. `obstacle` is what would have to stay. */
+export const fixedPartError = (path: readonly string[], obstacle: string, nextStep: string): Error =>
+  runError(`${pathText(path)} can get more columns, but ${obstacle} must stay, because it has readers. ${nextStep}`);
+
+/** What would keep the topic of a keyed table from taking the new rows. Null: nothing. */
+export function topicObstacleOf(old: CatalogTable, wanted: CatalogTable): string | null {
   const key = old.primaryKey!.columns;
-  if (!isDeepStrictEqual(key, wanted.primaryKey!.columns)) return `its key (${key.join(", ")})`;
-  const textOf = ({ name, type }: Column): string => `${name} ${typeText(type)}`;
+  if (!isDeepStrictEqual(key, wanted.primaryKey?.columns)) return `its key (${key.join(", ")})`;
   const columns = wanted.columns.map(textOf);
   const lost = old.columns.map(textOf).find((column) => !columns.includes(column));
   if (lost !== undefined) return `its column ${lost}`;
   const fixedOptions = ({ options }: CatalogTable) =>
-    new Map([...options].filter(([name]) => /^(key\.|value\.|sink\.trans)/.test(name)));
+    new Map([...options].filter(([name]) => /^(key\.|value\.|sink\.trans)/.test(name) && !/-confluent\./.test(name)));
   if (!isDeepStrictEqual(fixedOptions(old), fixedOptions(wanted))) return "its formats and its transactional id";
   const format = old.options.get("value.format")!;
   const isByName = /^json$|-confluent$/.test(format);
   return isByName || isDeepStrictEqual(old.columns.map(textOf), columns)
     ? null
     : `with the format ${format} its columns`;
-}
-
-/** The columns of topics and of other materialized tables may grow, which is no change of a query that omits them. */
-function essenceOf(job: Job, { materialized, topics }: Catalogs): Job {
-  const { settings, statements } = readJobScript(job.script!);
-  const ofTopics = [...topics.tables.keys()].map((name) => pathText([defaultCatalogName, "default_database", name]));
-  const found = [...ofTopics, ...materialized.keys()];
-  const script = {
-    settings: { ...settings, [checkpointSetting]: "", [partialInputSetting]: "", "table.dml-sync": "" },
-    statements: statements.filter((text) => !found.some((name) => text.startsWith(`CREATE TABLE ${name} `))),
-  };
-  return { ...job, script: JSON.stringify(script) };
 }

@@ -1,8 +1,19 @@
-// Warns a new job of what its topics have or lack: the rows of an earlier writer, and input that was deleted.
-import { Admin } from "@blumfeld/client";
+// Warns a new job of what its topics have or lack: the rows of an earlier writer, input that was deleted, and keys
+// whose order is not known.
+
+import { Admin, Consumer } from "@blumfeld/client";
 import { sum } from "@blumfeld/core/base";
+import { growthSetting } from "@blumfeld/core/model";
+import { TopicSample } from "../catalog/topic-sample.ts";
 import type { ConnectedTable } from "../connectors/connector.ts";
-import { adminOptionsOf, isWithoutOwnLogin } from "../connectors/kafka/cluster-login.ts";
+import {
+  adminOptionsOf,
+  type ClusterLogin,
+  consumerOptionsOf,
+  isWithoutOwnLogin,
+} from "../connectors/kafka/cluster-login.ts";
+import { growthsOf } from "../connectors/kafka/growth-order.ts";
+import { unknownGrowthOf } from "../connectors/kafka/unknown-growth.ts";
 import { TableOptions } from "../connectors/table-options.ts";
 import type { NewJob } from "../jobs/jobs.ts";
 import { inspectingHost } from "../jobs/runnable-plan.ts";
@@ -12,19 +23,42 @@ type Ports = Pick<LiveSession, "connectors" | "guard" | "logger">;
 
 /** A statement must not wait long for a warning. */
 const briefly = { timeoutMs: 2000 };
+const sampleMsMax = 5000;
+const sampleBytes = 64 * 1024;
 const nothing = { deletedCount: 0, keptCount: 0 };
 
-/** Counts the offsets of the table's existing topics. A cluster that does not answer is left for the job to report. */
-async function offsetCounts({ table }: ConnectedTable, { guard, logger }: Ports): Promise<typeof nothing> {
+interface Access {
+  readonly admin: Admin;
+  readonly topics: readonly string[];
+  readonly properties: ReadonlyMap<string, string>;
+  readonly login: ClusterLogin | undefined;
+}
+
+/** Asks the cluster of a table. Null if it may not be asked, or does not answer, which is left for the job to report. */
+async function ask<Found>(
+  { table }: ConnectedTable,
+  { guard, logger }: Ports,
+  use: (access: Access) => Promise<Found>,
+): Promise<Found | null> {
   const options = new TableOptions("kafka", table.options);
   const properties = options.below("properties.");
-  if (!table.options.has("topic") || !properties.has("bootstrap.servers")) return nothing;
+  if (!table.options.has("topic") || !properties.has("bootstrap.servers")) return null;
   try {
     const login = (await guard?.topicUser?.())?.login;
     // The job is not admitted yet, so a user may reach only the gateway's own cluster.
-    if (guard !== undefined && !(login && isWithoutOwnLogin(properties, login.data.addresses))) return nothing;
+    if (guard !== undefined && !(login && isWithoutOwnLogin(properties, login.data.addresses))) return null;
     await using admin = new Admin(login?.client ?? adminOptionsOf(properties, undefined));
-    const topics = await admin.describeTopics(options.list("topic"), briefly);
+    return await use({ admin, topics: options.list("topic"), properties, login });
+  } catch (err) {
+    logger.warn({ topic: table.options.get("topic"), err }, "the topic of a new job could not be checked");
+    return null;
+  }
+}
+
+/** Counts the offsets of the table's existing topics. */
+async function offsetCounts(table: ConnectedTable, ports: Ports): Promise<typeof nothing> {
+  const counts = await ask(table, ports, async ({ admin, topics: names }) => {
+    const topics = await admin.describeTopics([...names], briefly);
     const places = topics.flatMap(({ name, partitions }) =>
       partitions.map(({ partition }) => ({ topic: name, partition })),
     );
@@ -35,10 +69,8 @@ async function offsetCounts({ table }: ConnectedTable, { guard, logger }: Ports)
     };
     const deletedCount = await total("earliest");
     return { deletedCount, keptCount: (await total("latest")) - deletedCount };
-  } catch (err) {
-    logger.warn({ topic: table.options.get("topic"), err }, "the offsets of a new job's topic could not be checked");
-    return nothing;
-  }
+  });
+  return counts ?? nothing;
 }
 
 /** A job whose input has an end, such as INSERT … VALUES, is meant to add to the rows, and gets no warning. */
@@ -71,4 +103,38 @@ export async function deletedInput({ plan }: Pick<NewJob, "plan">, ports: Ports)
       );
   }
   return [...warnings];
+}
+
+/** Names the topics of a new job in which keys have changed their partition in a way that the job cannot follow. */
+export async function unorderedInput({ plan }: Pick<NewJob, "plan">, ports: Ports): Promise<string[]> {
+  const tables = plan.createJob(inspectingHost).sources.map(({ table }) => table);
+  const ofKafka = tables.filter(({ table }) => table.options.get("connector")?.endsWith("kafka"));
+  const lists = await Promise.all(ofKafka.map((table) => ask(table, ports, orderWarnings)));
+  return [...new Set(lists.flatMap((warnings) => warnings ?? []))];
+}
+
+async function orderWarnings({ admin, login, properties, topics }: Access): Promise<string[]> {
+  const divided = (await admin.describeTopics([...topics], briefly)).filter(({ partitions }) => partitions.length > 1);
+  if (divided.length === 0) return [];
+  const growths = await growthsOf(
+    admin,
+    divided.map(({ name }) => ({ topic: name, partition: 1 })),
+  );
+  const options = { ...consumerOptionsOf(properties, login), groupId: undefined, autoCommit: false };
+  await using consumer = new Consumer({ ...options, partitionBytesMax: sampleBytes });
+  const warnings: string[] = [];
+  for (const { name, partitions } of divided) {
+    const records = await (await TopicSample.open(consumer, name)).oldest(AbortSignal.timeout(sampleMsMax));
+    const keys = records.flatMap(({ key, partition }) => (key === null ? [] : { key: key as Buffer, partition }));
+    const growth = unknownGrowthOf(keys, partitions.length, growths.get(name) ?? []);
+    if (growth === null) continue;
+    const cure =
+      growth.earlierCounts === null
+        ? `To keep the order, read a copy that \`blum topic repartition\` has made.`
+        : `If it had ${growth.earlierCounts.join(" and then ")} partitions before, \`blum topic alter ${name} --set ${growthSetting}=${growth.earlierCounts}\` lets the job keep the order.`;
+    warnings.push(
+      `Keys of ${name} have changed their partition, and the order of their records is not known: another tool has added partitions, or the new number is not a multiple of the old one. A result such as LAST_VALUE may come from an older record. ${cure}`,
+    );
+  }
+  return warnings;
 }

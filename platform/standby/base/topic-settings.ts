@@ -44,6 +44,8 @@ const localNames = /^blumfeld\.(follows|promoted)|\.throttled\.replicas$/;
 const storageNames = /^(remote\.|local\.retention\.|blumfeld\.replication)/;
 
 const topicsPerRequest = 500;
+/** Brokers show some settings only to those who name them. */
+const allNames = Object.keys(topicDefinitions);
 
 /**
  * Picks from a topic's configuration the settings that a copy gets, without those that depend on the cluster
@@ -82,7 +84,7 @@ export async function describeSettings(
   const described = new Map<string, DescribedTopic | KafkaError>();
   for (let at = 0; at < names.length; at += topicsPerRequest) {
     const resources = names.slice(at, at + topicsPerRequest).map((name) => ({ type: "topic", name }) as const);
-    for (const { entries, error, name } of await admin.describeConfigs(resources))
+    for (const { entries, error, name } of await admin.describeConfigs(resources, { keys: allNames }))
       described.set(name, error ?? describedTopic(entries));
   }
   return described;

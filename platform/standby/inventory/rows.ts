@@ -86,6 +86,13 @@ export const inventory: readonly InventoryRow[] = [
     how: "with their topics",
   },
   {
+    data: "when [partitions were added](partitions.md) to a topic, and the [project](projects.md) that has made it",
+    where: "the topic settings `blumfeld.growth` and `blumfeld.project`",
+    format: own,
+    fate: "copied",
+    how: "with their topics",
+  },
+  {
     data: "groups' offsets and queues' acknowledgements",
     where: "`__consumer_offsets`, `__share_group_state`",
     format: kafka,

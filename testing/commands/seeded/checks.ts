@@ -187,6 +187,21 @@ export const seededChecks: readonly SeededCheck[] = [
     isTimed: true,
   },
   {
+    name: "sql-edits",
+    words: "sql-edits",
+    runSeed: ["sql-edits/run-seed", "runEditsSeed"],
+    folders: [
+      "platform/sql/session",
+      "platform/sql/jobs",
+      "platform/sql/connectors",
+      "apps/cli/project",
+      "apps/cli/sql",
+    ],
+    ciSeeds: 3,
+    longSeeds: 200,
+    isTimed: true,
+  },
+  {
     name: "sql-restarts",
     words: "sql-restarts",
     runSeed: ["sql-restarts/run-seed", "runRestartsSeed"],

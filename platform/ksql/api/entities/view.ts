@@ -1,7 +1,10 @@
 // The part of the catalog that a user may see, and what the servers know of its queries.
+
+import { projectSetting } from "@blumfeld/core/model";
 import { type Catalog, isVisible, type PersistentQuery, sinkOf } from "../../catalog/catalog.ts";
 import type { Source } from "../../catalog/source.ts";
 import type { QueryFacts, QueryState } from "../base/backend.ts";
+import { readFieldsOf } from "../base/read-fields.ts";
 import type { ApiCall } from "../base/request.ts";
 
 export interface View {
@@ -49,6 +52,8 @@ export function queryEntry(query: PersistentQuery, facts: QueryFacts) {
     skipped: facts.skipped,
     ...(facts.notices.length > 0 && { notices: facts.notices }),
     failedRecord: facts.failedRecord,
+    project: query.properties[projectSetting],
+    readFields: readFieldsOf(query),
     rebuild: facts.rebuild,
   };
 }

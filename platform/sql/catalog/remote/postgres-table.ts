@@ -59,7 +59,7 @@ export function quotedPostgresName(given: string): string {
   return `${quoted(schema)}.${quoted(name)}`;
 }
 
-function columnDefinition({ name, type }: Column): string {
+export function columnDefinition({ name, type }: Pick<Column, "name" | "type">): string {
   const own = postgresTypeOf(type);
   if (own !== undefined) return `${quoted(name)} ${own}`;
   throw new SqlError(
@@ -68,9 +68,24 @@ function columnDefinition({ name, type }: Column): string {
   );
 }
 
+const keyOf = ({ primaryKey }: CatalogTable): string => JSON.stringify([...(primaryKey?.columns ?? [])].sort());
+
+/**
+ * What keeps a table that exists from taking the rows of a changed query. Null: nothing, although it may lack columns.
+ * `filled` are the columns of the former query.
+ */
+export function postgresObstacleOf(existing: CatalogTable, filled: readonly Column[], wanted: CatalogTable) {
+  if (keyOf(existing) !== keyOf(wanted)) return `its key (${existing.primaryKey?.columns.join(", ") ?? "none"})`;
+  const lost = existing.columns.find(({ name, type }) => {
+    const next = wanted.columns.find((each) => each.name === name);
+    if (next === undefined) return filled.some((each) => each.name === name);
+    return postgresTypeOf(next.type) !== postgresTypeOf(type);
+  });
+  return lost === undefined ? null : `its column ${lost.name} ${postgresTypeOf(lost.type)}`;
+}
+
 /** Whether a table that exists has the key of the wanted one, and its columns with their types. */
 export function fitsPostgresTable(existing: CatalogTable, wanted: CatalogTable): boolean {
-  const keyOf = ({ primaryKey }: CatalogTable): string => JSON.stringify([...(primaryKey?.columns ?? [])].sort());
   const has = ({ name, type }: Column): boolean =>
     existing.columns.some((each) => each.name === name && postgresTypeOf(each.type) === postgresTypeOf(type));
   return keyOf(existing) === keyOf(wanted) && wanted.columns.every(has);

@@ -104,6 +104,12 @@ export class CheckpointedTable {
     // The run before may have committed them, and another engine may have removed their files since.
     this.#batches.push(...pending.map((batch) => ({ ...batch, isInDoubt: true })));
     await this.commit();
+    if (this.#host.replacesRows === true && prepared === null) await this.#writer.truncate();
+  }
+
+  /** The keys of one commit have to fit into memory, so the rows of a larger table become visible in several steps. */
+  get isStaging(): boolean {
+    return this.#writer?.isTruncating === true && !this.#writer.isOverdue;
   }
 
   /** Resolves with whether the table needs a commit soon. */

@@ -33,6 +33,7 @@ export const iceberg: Connector = {
       ...sinkOnly([rowKinds.insert, ...(hasKey ? [rowKinds.updateAfter, rowKinds.delete] : [])]),
       sends: hasKey && isIncremental(scan) ? Object.values(rowKinds) : [rowKinds.insert],
       isBounded: !scan.isStreaming,
+      canReplaceRows: hasKey,
     };
   },
   plugin: (table) => ({ connector: icebergSink as unknown as SinkConnector, config: icebergTable(table).config }),
@@ -44,6 +45,7 @@ function icebergSourceOf(table: ConnectedTable, columns: readonly number[], host
   const state: { progress: ScanProgress | null } = { progress: null };
   return {
     async run(output, signal, saved) {
+      output.report?.({ canProve: true });
       if (saved !== null) state.progress = JSON.parse(Buffer.from(saved).toString()) as ScanProgress | null;
       const { IcebergReader } = await import("./iceberg-source.ts");
       await new IcebergReader(table, columns, host, state).run(output, signal).catch((error: unknown) => {
@@ -72,6 +74,9 @@ function icebergSinkOf(table: ConnectedTable, host: SinkHost): Sink {
   };
   return {
     transaction: null,
+    get isStaging() {
+      return target?.isStaging === true;
+    },
     open: (prepared) =>
       steps.run(async () => {
         target = new (await import("./checkpointed-table.ts")).CheckpointedTable(table, host);

@@ -82,6 +82,7 @@ export function kafkaConnector(findFormat: FindFormat, isUpsert: boolean): Conne
         isBounded: options.end !== null,
         accepts: canWrite ? (isUpsert ? upsertsTaken : formats.value.kinds) : null,
         ...(whyNotWritten !== null && { whyNotWritten }),
+        canReplaceRows: isUpsert && options.topics.length === 1,
         hasLookUp: false,
         metadata,
       };

@@ -34,7 +34,11 @@ export class KafkaMarks {
     const { now, timers } = this.#options.host;
     void keepMarking(
       { clock: { wallMs: now, monotonicMs: now }, timers, signal: this.#stop.signal },
-      () => this.takeMark(),
+      async () => {
+        await this.takeMark();
+        // A quiet topic brings no batch after which to look. By the next turn, a batch under way counts as being delivered.
+        timers.nextTurn(() => void (this.#stop.signal.aborted || this.look()));
+      },
       (error) => {
         this.#input.onError(error);
         this.#report();

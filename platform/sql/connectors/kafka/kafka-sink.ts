@@ -11,6 +11,7 @@ import { KafkaWriter } from "./kafka-writer.ts";
 import { LastChanges } from "./last-changes.ts";
 import { columnPlaces, formatTable, metadataCaster, recordMetadata } from "./record-columns.ts";
 import { declareResult } from "./result-topic.ts";
+import { StagedRecords } from "./staged-records.ts";
 import { defaultTransactionalId } from "./transaction-obstacle.ts";
 
 export class KafkaSink implements Sink {
@@ -26,6 +27,8 @@ export class KafkaSink implements Sink {
   readonly #timestampOf: (row: Row) => Value;
   readonly #topicOf: (row: Row) => string;
   readonly #lastChanges: LastChanges | null;
+  #staged: StagedRecords | null;
+  readonly #replacesRows: boolean;
   /** For `round-robin`: the number of partitions of each topic, and the partition of its next record. */
   readonly #turns = new Map<string, { readonly count: number; next: number }>();
 
@@ -99,9 +102,16 @@ export class KafkaSink implements Sink {
     this.#lastChanges =
       options.buffer && new LastChanges(options.buffer, host.timers, (records) => this.#writer.sendNow(records));
     this.transaction = transactionalId === null ? null : this.#writer;
+    this.#replacesRows = host.replacesRows === true;
+    this.#staged = this.#replacesRows ? new StagedRecords(options, host) : null;
   }
 
-  async open(): Promise<void> {
+  get isStaging(): boolean {
+    return this.#staged !== null;
+  }
+
+  async open(prepared: Uint8Array | null): Promise<void> {
+    if (prepared !== null || !(await this.#staged?.hasOldRecords())) this.#staged = null;
     await this.#key?.prepare?.();
     await this.#value.prepare?.();
     if (this.#options.partitioner !== "round-robin") return;
@@ -130,7 +140,8 @@ export class KafkaSink implements Sink {
       value: value as Buffer | null,
       ...this.#metadataOf(row, topic),
     };
-    if (this.#lastChanges === null) this.#writer.send(record);
+    if (this.#staged !== null) this.#staged.add(record);
+    else if (this.#lastChanges === null) this.#writer.send(record);
     else this.#lastChanges.add(record);
   }
 
@@ -142,15 +153,20 @@ export class KafkaSink implements Sink {
     return this.#writer.room();
   }
 
-  async prepare(): Promise<null> {
+  async prepare(): Promise<Uint8Array | null> {
+    await this.#staged?.publish(this.#writer);
     this.#lastChanges?.flush();
     await this.#writer.flush();
-    return null;
+    // This tells the next run that the rows were replaced already.
+    return this.#replacesRows ? Buffer.of(1) : null;
   }
 
-  async commit(): Promise<void> {}
+  async commit(): Promise<void> {
+    this.#staged = null;
+  }
 
   close(): Promise<void> {
+    this.#staged?.close();
     this.#lastChanges?.clear();
     return this.#writer.close();
   }

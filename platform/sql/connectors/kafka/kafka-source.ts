@@ -9,7 +9,7 @@ import {
   type MessageBatch,
   type TopicPartitionInput,
 } from "@blumfeld/client";
-import { OneAtATime, type TimerHandle, unlessAborted, within } from "@blumfeld/core/base";
+import { groupByTopic, OneAtATime, type TimerHandle, unlessAborted, within } from "@blumfeld/core/base";
 import { SqlError } from "../../errors.ts";
 import { repeat } from "../../repeat.ts";
 import { type ConnectorHost, type Source, type SourceOutput, stepRowsMax } from "../connector.ts";
@@ -17,12 +17,22 @@ import type { Alignment } from "../watermark-options.ts";
 import { CatchUpWatch } from "./catch-up-watch.ts";
 import { adminOptionsOf, consumerOptionsOf } from "./cluster-login.ts";
 import { ClusterWatch } from "./cluster-watch.ts";
+import { GrowthOrder, type Growths, growthsOf } from "./growth-order.ts";
 import { InputGaps } from "./input-gaps.ts";
 import { KafkaMarks } from "./kafka-marks.ts";
 import type { KafkaTableOptions } from "./kafka-options.ts";
 import { readBatch } from "./read-batch.ts";
 import type { BatchReader, PartitionStop } from "./record-reader.ts";
-import { isReadBy, type Offsets, offsetsAt, splitName } from "./split-places.ts";
+import {
+  familyCountsOf,
+  isReadBy,
+  type Offsets,
+  offsetsAt,
+  savedPlaces,
+  savedText,
+  splitName,
+  wholeTransactionEnds,
+} from "./split-places.ts";
 import { warnOfHistory } from "./table-hints.ts";
 
 /** How long a source that has read all its records waits for the last commit to its consumer group. */
@@ -40,6 +50,11 @@ export class KafkaSource implements Source {
   #hasBegun = false;
   #consumer: Consumer | null = null;
   #gaps!: InputGaps;
+  #order!: GrowthOrder;
+  /** The splits that the job holds back, because their watermarks are ahead. */
+  #heldBack: ReadonlySet<string> = new Set();
+  /** What `findStarts` has decided for all subtasks. */
+  #familyCounts: ReadonlyMap<string, number> = new Map();
   #marks: KafkaMarks | undefined;
   /** The offset at which this run has begun in each partition. */
   readonly #starts: Offsets = new Map();
@@ -71,9 +86,17 @@ export class KafkaSource implements Source {
     });
     await using admin = this.#newAdmin();
     const { share } = output;
-    const isOwn = (partition: TopicPartitionInput): boolean => share === undefined || isReadBy(partition, share);
+    const { familyCounts } = savedPlaces(saved);
+    const isOwn = (place: TopicPartitionInput): boolean =>
+      share === undefined || isReadBy(place, share, familyCounts.get(place.topic));
+    const ended = new AbortController();
+    const order = this.#newOrder(consumer, output, ended);
+    this.#order = order;
+    this.#reader.useNotes?.(output.notes);
     const all = await unlessAborted(this.#firstPartitions(saved, admin, consumer), signal);
     let partitions = all.filter(isOwn);
+    let knownPartitions = all;
+    order.learn(await unlessAborted(growthsOf(admin, all), signal));
     consumer.assign(await this.#begin(partitions, consumer, admin, output));
     this.#knownTopics = new Set(all.map(({ topic }) => topic));
     this.#hasBegun = this.#ends === null;
@@ -82,6 +105,11 @@ export class KafkaSource implements Source {
     const warned = warnOfHistory(admin, this.#options, this.#host);
     const addPartitions = async (): Promise<void> => {
       const found = await this.#partitions(admin, consumer);
+      if (found.length > knownPartitions.length) {
+        order.learn(await growthsOf(admin, found));
+        order.learn(seenGrowths(knownPartitions, found, this.#host.now()));
+        knownPartitions = found;
+      }
       const known = new Set(partitions.map(splitName));
       const added = found.filter((each) => isOwn(each) && !known.has(splitName(each)));
       partitions = [...partitions, ...added];
@@ -91,7 +119,7 @@ export class KafkaSource implements Source {
     const watch = this.#ends === null ? this.#watchTopics(consumer, admin, output, addPartitions) : null;
     const until = this.#ends === null ? undefined : this.#untilOf(partitions);
     try {
-      const reading = { signal: AbortSignal.any([signal, gaps.failed]), ...(until && { until }) };
+      const reading = { signal: AbortSignal.any([signal, gaps.failed, ended.signal]), ...(until && { until }) };
       for await (const batch of consumer.batches(reading)) {
         this.#marks?.onBatch();
         this.#delivering = batch;
@@ -99,13 +127,30 @@ export class KafkaSource implements Source {
         this.#delivering = null;
         this.#marks?.onDelivered();
       }
+      ended.signal.throwIfAborted();
       if (!signal.aborted) await Promise.all([gaps.settled(), warned]);
       this.#hasReadAll = !signal.aborted;
     } finally {
+      ended.abort();
       this.#consumer = null;
       watch?.cancel();
       await within(this.#host.timers, lastCommitMsMax, this.#committing);
     }
+  }
+
+  /** `ended` aborts with the order's error, or when the run ends. */
+  #newOrder(consumer: Consumer, { notes }: SourceOutput, ended: AbortController): GrowthOrder {
+    return new GrowthOrder({
+      consumer,
+      host: this.#host,
+      notes,
+      signal: ended.signal,
+      endOf: (split) => this.#ends?.get(split),
+      delivering: () => this.#delivering,
+      isStopped: (place) => this.#stopIn(place) !== null,
+      onChange: () => this.holdBack(this.#heldBack),
+      onError: (error) => ended.abort(error),
+    });
   }
 
   reportCatchUps(idleMs: number): boolean {
@@ -149,6 +194,7 @@ export class KafkaSource implements Source {
     await using admin = this.#newAdmin();
     const partitions = await this.#firstPartitions(saved, admin, consumer);
     const starts = await this.#startsOf(partitions, positionOf, consumer, admin);
+    this.#familyCounts = familyCountsOf(partitions, await growthsOf(admin, partitions), positionOf, this.#host.now());
     this.#hasBegun = this.#ends === null;
     return starts;
   }
@@ -158,8 +204,8 @@ export class KafkaSource implements Source {
     const { end } = this.#options;
     // A restarted job ends at the offsets that its first run has determined, even if more records were written since. They are taken over before the first
     // request, because a checkpoint may call `save` while that is in flight.
-    if (end === null) this.#hasBegun = endsOf(saved) !== null;
-    else this.#ends = endsOf(saved);
+    if (end === null) this.#hasBegun = savedPlaces(saved).ends !== null;
+    else this.#ends = savedPlaces(saved).ends;
     const watch = new ClusterWatch(this.#options.properties, this.#host);
     const partitions = await watch.during(this.#partitions(admin, consumer), this.#options.topics);
     if (end === null) return partitions;
@@ -198,8 +244,13 @@ export class KafkaSource implements Source {
   }
 
   holdBack(splits: ReadonlySet<string>): void {
+    this.#heldBack = splits;
     const partitions = this.#consumer?.assignment() ?? [];
-    const isHeld = (place: TopicPartitionInput) => splits.has(splitName(place)) || this.#stopIn(place) !== null;
+    const isHeld = (place: TopicPartitionInput): boolean => {
+      const split = splitName(place);
+      if (this.#stopIn(place) !== null || this.#order.isWaiting(split)) return true;
+      return splits.has(split) && !this.#order.isAwaited(split);
+    };
     this.#consumer?.pause(partitions.filter(isHeld));
     this.#consumer?.resume(partitions.filter((each) => !isHeld(each)));
   }
@@ -219,7 +270,9 @@ export class KafkaSource implements Source {
   }
 
   save(): Uint8Array {
-    return Buffer.from(JSON.stringify(this.#ends === null ? (this.#hasBegun ? [] : null) : [...this.#ends]));
+    return Buffer.from(
+      savedText({ ends: this.#ends ?? (this.#hasBegun ? new Map() : null), familyCounts: this.#familyCounts }),
+    );
   }
 
   /**
@@ -274,10 +327,15 @@ export class KafkaSource implements Source {
   async #deliver(batch: MessageBatch, consumer: Consumer, output: SourceOutput): Promise<void> {
     if (this.#stopIn(batch) !== null) return;
     const split = splitName(batch);
-    const until = this.#ends?.get(split) ?? Number.POSITIVE_INFINITY;
-    const missing = this.#reader.prepare(batch, until);
+    const tableEnd = this.#ends?.get(split) ?? Number.POSITIVE_INFINITY;
+    // A limit is an end offset of the partition, so no batch crosses it.
+    if (batch.firstOffset < tableEnd && batch.firstOffset >= this.#order.limitOf(batch)) {
+      this.#order.wait(batch);
+      return consumer.seek({ topic: batch.topic, partition: batch.partition }, batch.firstOffset);
+    }
+    const missing = this.#reader.prepare(batch, tableEnd);
     if (missing !== null) await missing;
-    const end = Math.min(batch.nextOffset, until);
+    const end = Math.min(batch.nextOffset, tableEnd);
     const stepCount = Math.min(Math.ceil((batch.recordCount || 1) / stepRowsMax), batchStepsMax);
     const offsetsInStep = Math.ceil((end - batch.firstOffset) / stepCount);
     let from = batch.firstOffset;
@@ -399,7 +457,9 @@ export class KafkaSource implements Source {
         return consumer.endOffsets(partitions);
       // The last stable offset would omit the committed records that follow an open transaction.
       await using uncommitted = new Consumer({ ...this.#consumerOptions(), isolationLevel: "read_uncommitted" });
-      return await uncommitted.endOffsets(partitions);
+      const ends = await uncommitted.endOffsets(partitions);
+      const isSnapshot = this.#options.isUpsert && place === this.#options.end;
+      return isSnapshot ? await wholeTransactionEnds(ends, consumer, this.#host.timers) : ends;
     };
     return offsetsAt(place, partitions, consumer, (wanted) => this.#committed(wanted, consumer, admin), endOffsets);
   }
@@ -454,8 +514,13 @@ export class KafkaSource implements Source {
   }
 }
 
-/** Reads what `save` has stored: the offsets at which the source ends. An empty map: the source has no end. Null: the source had not begun to read. */
-function endsOf(saved: Uint8Array | null): Offsets | null {
-  const ends = saved === null ? null : (JSON.parse(Buffer.from(saved).toString()) as [string, number][] | null);
-  return ends === null ? null : new Map(ends);
+/** The growths between two lists of partitions, whichever tool has added them. */
+function seenGrowths(
+  before: readonly TopicPartitionInput[],
+  after: readonly TopicPartitionInput[],
+  timeMs: number,
+): Growths {
+  const later = groupByTopic(after);
+  const grown = [...groupByTopic(before)].filter(([topic, { length }]) => (later.get(topic)?.length ?? 0) > length);
+  return new Map(grown.map(([topic, { length }]) => [topic, [{ parentCount: length, timeMs }]]));
 }

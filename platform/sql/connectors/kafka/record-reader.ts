@@ -18,7 +18,8 @@ import {
   swapOrigin,
 } from "../../operators/index.ts";
 import type { Row, Value } from "../../values/value.ts";
-import type { ConnectedTable, ConnectorHost, TableStop } from "../connector.ts";
+import type { ConnectedTable, ConnectorHost, SourceOutput, TableStop } from "../connector.ts";
+import { ArrivingFields } from "./arriving-fields.ts";
 import { BatchPreparation } from "./batch-preparation.ts";
 import { ChangeOrder } from "./change-order.ts";
 import { positionText } from "./failed-record.ts";
@@ -41,6 +42,8 @@ export interface PartitionStop extends TableStop {
 export interface BatchReader {
   /** Set if the records are the changes of a table whose rows the job keeps, so that the oldest ones count too. */
   readonly keepsRows?: boolean;
+  /** Called before the first partition is opened. */
+  useNotes?(notes: SourceOutput["notes"]): void;
   /** Called before a partition is read. `isResumed`: an earlier run has read some of it. */
   onOpened?(place: TopicPartitionInput, isResumed: boolean, partitionCountOf: () => number): void;
   /** Fetches what is needed to decode the records before the offset `until`, such as schemas. Null: nothing is missing. */
@@ -79,6 +82,8 @@ export class RecordReader implements BatchReader {
   readonly #preparations = new WeakMap<MessageBatch, BatchPreparation>();
   /** Null unless each record is a new row. */
   readonly #resyncs: ResyncWatch | null;
+  /** Null unless a lasting job reads JSON. */
+  readonly #fields: ArrivingFields | null;
   #resyncNotice: NoticeInit | null = null;
   #isAtTruncate = false;
 
@@ -142,10 +147,17 @@ export class RecordReader implements BatchReader {
     const sourceOf = (cursor: RecordCursor): unknown => this.#value.sourceOf?.(this.#prepared(cursor, "value")!);
     this.#order = isFollowed && this.#value.sourceOf ? new ChangeOrder(this.#topic, sourceOf, host) : null;
     this.#resyncs = options.isUpsert || this.#value.sourceOf ? null : new ResyncWatch();
+    const watched = columns.map((column, at) => (this.#parts[at]!.from === "value" ? table.columns[column]! : null));
+    const isWatched = /^json(-confluent)?$/.test(formats.value.name) && host.isQuery !== true && options.end === null;
+    this.#fields = isWatched ? new ArrivingFields(table.path[2], watched) : null;
     const idsOf = (reader: RowReader | null) =>
       reader?.registry ? new HeaderIds(new RegistryClient(reader.registry)) : null;
     const hasOwnKey = this.#key?.registry !== undefined || this.#tombstones === null;
     this.#headerIds = { key: idsOf(hasOwnKey ? this.#key : this.#value), value: idsOf(this.#value) };
+  }
+
+  useNotes(notes: SourceOutput["notes"]): void {
+    this.#fields?.useNotes(notes);
   }
 
   onOpened({ partition, topic }: TopicPartitionInput, isResumed: boolean, partitionCountOf: () => number): void {
@@ -212,7 +224,13 @@ export class RecordReader implements BatchReader {
     const { kept } = input;
     const upsertOrder = this.#upsertOrders?.get(topic);
     const failures = this.#preparations.get(batch)?.failures;
-    const take = (kind: RowKind, row: Row): void => input.onRow(kind, row);
+    const fields = this.#fields;
+    // A timestamp in the future would make all later records look older.
+    const timeMs = fields === null ? 0 : Math.min(batch.view.maxTimestamp, this.#host.now());
+    const take = (kind: RowKind, row: Row): void => {
+      if (fields !== null && kind !== rowKinds.delete) fields.onRow(row, timeMs);
+      input.onRow(kind, row);
+    };
     while (cursor.next()) {
       const { offset } = cursor;
       if (offset < from) continue;
@@ -246,9 +264,9 @@ export class RecordReader implements BatchReader {
     const resyncNotice = this.#resyncNotice;
     this.#resyncNotice = null;
     if (resyncNotice !== null) return board.raise(resyncNotice);
-    const upsertOrder = this.#upsertOrders?.get(topic);
-    if (upsertOrder !== undefined) return upsertOrder.store(board);
-    return this.#order?.takeStoring() ?? null;
+    const ofOrder = this.#upsertOrders?.get(topic)?.store(board) ?? this.#order?.takeStoring();
+    const ofFields = this.#fields?.store(board);
+    return ofOrder && ofFields ? Promise.all([ofOrder, ofFields]).then(() => {}) : (ofOrder ?? ofFields ?? null);
   }
 
   stopIn(place: TopicPartitionInput): PartitionStop | null {

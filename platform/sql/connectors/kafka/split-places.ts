@@ -1,5 +1,8 @@
 // Finds the offsets at which a source begins or ends to read its partitions.
+
 import type { Consumer, PartitionOffset, TopicPartitionInput } from "@blumfeld/client";
+import { groupByTopic, sleep, type Timers } from "@blumfeld/core/base";
+import { type GrowthMark, producerSwitchMsMax } from "@blumfeld/core/model";
 import { type Subtask, subtaskOf } from "../../operators/index.ts";
 import type { Place } from "./kafka-options.ts";
 
@@ -7,9 +10,55 @@ export type Offsets = Map<string, number>;
 
 export const splitName = ({ partition, topic }: TopicPartitionInput): string => `${topic}-${partition}`;
 
-/** Whether the subtask reads this partition. The partitions of a topic go to the subtasks in turn, and different topics begin with different subtasks. */
-export const isReadBy = ({ partition, topic }: TopicPartitionInput, { count, index }: Subtask): boolean =>
-  (subtaskOf(topic, count) + partition) % count === index;
+/**
+ * Whether the subtask reads this partition. The partitions of a topic go to the subtasks in turn, and different topics begin with different subtasks.
+ * A partition from `familyCount` on goes with the one in which its keys were before, because only one subtask can keep their order.
+ */
+export const isReadBy = (
+  { partition, topic }: TopicPartitionInput,
+  { count, index }: Subtask,
+  familyCount = Number.POSITIVE_INFINITY,
+): boolean => (subtaskOf(topic, count) + (partition % familyCount)) % count === index;
+
+/** For each topic, its number of partitions before the first growth that the job has not passed, or else its present number. */
+export function familyCountsOf(
+  partitions: readonly TopicPartitionInput[],
+  growths: ReadonlyMap<string, readonly GrowthMark[]>,
+  positionOf: (split: string) => number | null,
+  nowMs: number,
+): Map<string, number> {
+  const countOf = (topic: string, own: readonly TopicPartitionInput[]): number => {
+    const isOpen = ({ parentCount, timeMs }: GrowthMark): boolean =>
+      nowMs < timeMs + producerSwitchMsMax ||
+      own.some((place) => place.partition >= parentCount && !positionOf(splitName(place)));
+    return growths.get(topic)?.find(isOpen)?.parentCount ?? own.length;
+  };
+  return new Map(Array.from(groupByTopic(partitions), ([topic, own]) => [topic, countOf(topic, own)]));
+}
+
+/** What a source stores with each checkpoint, and hands to its subtasks. */
+export interface SavedPlaces {
+  /** The offsets at which the source ends. An empty map: it has no end. Null: it had not begun to read. */
+  readonly ends: Offsets | null;
+  readonly familyCounts: ReadonlyMap<string, number>;
+}
+
+/** No split has such a name, so earlier releases ignore these entries. */
+const familyPrefix = "families/";
+
+export function savedText({ ends, familyCounts }: SavedPlaces): string {
+  const families = Array.from(familyCounts, ([topic, count]) => [familyPrefix + topic, count]);
+  return JSON.stringify(ends && [...ends, ...families]);
+}
+
+export function savedPlaces(saved: Uint8Array | null): SavedPlaces {
+  const entries = saved && (JSON.parse(Buffer.from(saved).toString()) as [string, number][] | null);
+  const families = (entries ?? []).filter(([name]) => name.startsWith(familyPrefix));
+  return {
+    ends: entries && new Map(entries.filter((entry) => !families.includes(entry))),
+    familyCounts: new Map(families.map(([name, count]) => [name.slice(familyPrefix.length), count])),
+  };
+}
 
 /**
  * Returns an offset for each partition: the one that `place` stands for, such as the partition's end. The keys of the result consist of the topic and the
@@ -47,4 +96,27 @@ export async function offsetsAt(
       return offsets;
     }
   }
+}
+
+const transactionCheckMs = 20;
+
+/**
+ * Moves ends that lie within a transaction behind it. A table that is computed again gets all its new rows in one
+ * transaction, and a reader that ended in the middle would see some old rows and some new ones.
+ */
+export async function wholeTransactionEnds(
+  ends: readonly PartitionOffset[],
+  consumer: Pick<Consumer, "endOffsets">,
+  timers: Timers,
+): Promise<readonly PartitionOffset[]> {
+  const wanted = new Map(ends.map((end) => [splitName(end), end.offset]));
+  const stableEnds = () => consumer.endOffsets(ends, { isReadCommitted: true });
+  let stable = await stableEnds();
+  if (stable.every((end) => end.offset === wanted.get(splitName(end)))) return ends;
+  // The last look comes a moment later, because the partitions get their markers one after the other.
+  for (let isPast = false; !isPast; stable = await stableEnds()) {
+    isPast = stable.every((end) => end.offset >= wanted.get(splitName(end))!);
+    await sleep(timers, transactionCheckMs);
+  }
+  return stable;
 }

@@ -26,6 +26,15 @@ export function columnsOfJsonSchema(text: string): readonly Field[] | null {
   return type.kind === "ROW" ? type.fields : null;
 }
 
+/** The properties of the schema's object that are times in ISO 8601 with a zone. */
+export function timeFieldsOfJsonSchema(text: string): string[] {
+  const root: unknown = JSON.parse(text);
+  const { properties } = withoutNull(resolved(root, root), root) ?? {};
+  return Object.entries(isSchema(properties) ? properties : {})
+    .filter(([, part]) => withoutNull(resolved(part, root), root)?.format === "date-time")
+    .map(([name]) => name);
+}
+
 /**
  * The scales of the decimals that Connect's converter writes as Base64 under this schema, for those of the columns that
  * are DECIMAL. The keys are paths such as `lines[].price`.

@@ -21,6 +21,7 @@ import { rowWriter } from "./write-values.ts";
 
 const name = "json-confluent";
 const checkedSchemasMax = 1000;
+const openingBrace = 0x7b;
 
 const optionsOf = (table: FormatTable, session: SessionRegistry) =>
   registryOptions(name, table, session, (options) => ({
@@ -121,6 +122,8 @@ function schemaLoader(connection: RegistryConnection, subject: string, onSchema:
 }
 
 function payloadOf(bytes: Buffer, rules: RecordRules | undefined): Buffer {
+  // A topic may have a schema in the registry although its producers write plain JSON.
+  if (bytes[0] === openingBrace) return bytes;
   try {
     const payload = bytes.subarray(readFrame(bytes, null).start);
     return rules === undefined ? payload : rules.apply(payload, 0);

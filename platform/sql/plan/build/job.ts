@@ -52,7 +52,7 @@ export interface JobHost {
   /** A random number from 0 up to, but not including, 1. */
   random(): number;
   /** Called when an operator has left out a row. `operator` is the operator's number in the plan and its name, such as `3: WindowAggregate`. */
-  onDropped?(operator: string, reason: RowDropReason): void;
+  onDropped?(operator: string, reason: RowDropReason, step?: string): void;
   readonly eventTimes?: EventTimes | undefined;
   readonly onChanged?: RunContext["changed"];
   readonly openLookUp: OpenLookUp;
@@ -189,7 +189,7 @@ class JobBuilder {
     const name = `${number}: ${node.name}`;
     const operatorHost: RowHost = {
       now: () => host.now(),
-      onDropped: (_, reason) => host.onDropped?.(name, reason),
+      onDropped: (_, reason) => host.onDropped?.(name, reason, node.name),
       eventTimes: host.eventTimes,
     };
     operator.host = operatorHost;

@@ -7,7 +7,6 @@ import { replaceJob } from "../../jobs/job-replacement.ts";
 import type { Jobs, NewJob, RunningJob } from "../../jobs/jobs.ts";
 import type { Standing } from "../../jobs/new-job.ts";
 import { checkpointSetting, fullFreshnessMs } from "./freshness.ts";
-import { replacingSink } from "./replacing-sink.ts";
 import { noteIn, noteOf, storedTableOf, type TableNote, withNote } from "./table-note.ts";
 import { TableTopic } from "./table-topic.ts";
 
@@ -69,7 +68,10 @@ export class TableJobs {
     return {
       idleState: state !== "active" ? "SUSPENDED" : isDue ? "FINISHED" : undefined,
       onIdle: (id) => void this.#watch(this.#jobs.find(id)!, isDue),
-      wrapSink: replacingSink,
+      async checkTable(table, login) {
+        await using topic = new TableTopic(table.table, login);
+        await topic.requireIntact();
+      },
     };
   }
 

@@ -1,6 +1,6 @@
 // The ways in which Kafka's clients choose a key's partition, and which of them has written a topic.
 import { crc32 } from "node:zlib";
-import { partitionOfKey } from "@blumfeld/core/protocol";
+import { partitionOfKey } from "./murmur2.ts";
 
 function fnv1a(key: Uint8Array): number {
   let hash = 0x811c9dc5 | 0;
