@@ -75,4 +75,12 @@ test("each order is charged once", { timeout: 400_000 }, async () => {
   await blum("topic", "replay", "shop-billing-dead");
   await expect.poll(charged, patiently).toEqual(["a", "b", "c"]);
   await expect.poll(() => blum("consume", "SHOP_REVENUE", "-e"), patiently).toContain("251234");
+
+  // A changed query applies to the orders that were charged before, too.
+  const query = readFileSync(file("revenue.ksql"), "utf8");
+  writeFileSync(file("revenue.ksql"), query.replace("GROUP BY", "WHERE cents > 1000 GROUP BY"));
+  expect(await blum("apply", ".")).toContain("recompute from the retained input");
+  const lastRevenue = async () => (await blum("consume", "SHOP_REVENUE", "-e")).trim().split("\n").at(-1);
+  await expect.poll(lastRevenue, patiently).toBe('{"CENTS":251200}');
+  expect(await blum("plan", ".")).toBe("the cluster matches the file\n");
 });

@@ -1,7 +1,9 @@
 // Finds out from a topic's first records which converters read it, and whether it has the changes of a database.
+
 import { type ClientOptions, Consumer, type Message } from "@blumfeld/client";
 import { groupBy, withoutByteOrderMark } from "@blumfeld/core/base";
 import type { NewSchema, RegistryClient } from "@blumfeld/registry/client";
+import { isForPlainJson } from "@blumfeld/registry/framing";
 
 const converters = {
   json: { "": "JsonConverter", ".schemas.enable": "false" },
@@ -42,7 +44,7 @@ export function sampleOfSink(config: Readonly<Record<string, string>>, part: "ke
 }
 
 export const sampleOfSchema = ({ text, type }: NewSchema): Sample => ({
-  format: registered[type],
+  format: isForPlainJson({ text, type }) ? "json" : registered[type],
   isChange: ["Envelope", ...envelopeFields].every((name) => text.split(/\W/).includes(name)),
 });
 

@@ -50,7 +50,7 @@ export async function scriptChanges(planning: Planning, kind: Kind, assumed: Ass
       definitions.add(name, steps);
       texts.push(script.text);
       allSteps.push(...steps);
-      const warnings = steps.flatMap((step) => step.warnings);
+      const warnings = [...new Set(steps.flatMap((step) => step.warnings))];
       const make = async (): Promise<void> => {
         // What was assumed exists now, and only a plan of the real state may run.
         const plan = await planScript(planning, kind, script, { earlier });

@@ -4,7 +4,7 @@ import { isUtf8 } from "node:buffer";
 import { existsSync } from "node:fs";
 import type { JsonLine } from "@blumfeld/operations/records/json-line";
 import type { RegisteredSchema, RegistryCallError } from "@blumfeld/registry/client";
-import { headerName } from "@blumfeld/registry/framing";
+import { headerName, isForPlainJson, prefixBytes } from "@blumfeld/registry/framing";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode } from "@blumfeld/terminal/io";
 import { InputFailure } from "@blumfeld/terminal/records/input-failure";
@@ -86,9 +86,10 @@ async function writerOf(
   if (message !== undefined && stored.type !== "PROTOBUF")
     throw new CliFailure(`--message-type is for Protobuf, but ${subject} is ${stored.type}`, "omit it", exitCode.usage);
   const { jsonRecordWriter, parseSchema } = await import("@blumfeld/registry/json-records");
-  const write = await jsonRecordWriter(client, stored, subject, message).catch((error: Error) => {
+  const framed = await jsonRecordWriter(client, stored, subject, message).catch((error: Error) => {
     throw error.name === "SchemaError" ? new CliFailure(`${subject}: ${error.message}`) : error;
   });
+  const write = isForPlainJson(stored) ? (text: string) => framed(text).subarray(prefixBytes) : framed;
   const name = stored.version === undefined ? subject : `${subject} v${stored.version}`;
   const writer = { part, name, isChosen: given !== undefined, write };
   if (!isTable) return writer;

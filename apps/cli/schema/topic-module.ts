@@ -3,7 +3,7 @@ import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { within } from "@blumfeld/core/base";
 import { ModuleThread, systemTimers } from "@blumfeld/host/process";
-import { framingKeyword } from "@blumfeld/sql/schema-columns";
+import { framingKeyword } from "@blumfeld/registry/framing";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import type { SchemaFile } from "./schema-file.ts";
 

@@ -1,7 +1,7 @@
-import { Consumer } from "@blumfeld/client";
+import { Consumer, type Message } from "@blumfeld/client";
 import { expect, test } from "vitest";
 import { addPartitions, growthWarnings } from "./growth.ts";
-import { startOrders } from "./test-support/orders.ts";
+import { expectRounds, keys, startOrders } from "./test-support/orders.ts";
 
 test("the plan names groups, joins, state and compacted keys", async () => {
   const { admin, read, write } = await startOrders(2, { "cleanup.policy": "compact" });
@@ -47,4 +47,21 @@ test("stopped and running groups get offsets in the new partitions", async () =>
   expect(await added("own-metadata")).toMatchObject({ offset: 0, metadata: "" });
   expect(await added("partial")).toMatchObject({ offset: -1 });
   await expect(addPartitions(admin, "orders", 1)).rejects.toMatchObject({ code: "INVALID_PARTITIONS" });
+});
+
+test.each([true, false])("a group that begins after two growths keeps the order; autoCommit %s", async (autoCommit) => {
+  const { admin, client, write } = await startOrders(1);
+  for (const count of [2, 4]) {
+    await write();
+    await write();
+    await addPartitions(admin, "orders", count, 1);
+  }
+  await write();
+  // With one batch in each fetch, the partitions are read side by side.
+  const options = { autoOffsetReset: "earliest", partitionBytesMax: 1, fetchWaitMsMax: 10, autoCommit } as const;
+  await using consumer = new Consumer({ ...client, ...options, groupId: "later" });
+  consumer.subscribe(["orders"]);
+  const messages: Message[] = [];
+  for await (const message of consumer) if (messages.push(message) === 5 * keys.length) break;
+  expectRounds(messages, [0, 1, 2, 3, 4]);
 });

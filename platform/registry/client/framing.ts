@@ -22,6 +22,12 @@ export interface Framed {
 /** The length of the zero byte and the id before a payload. */
 export const prefixBytes = 5;
 
+/** A JSON Schema with this keyword set to `none` is for records that do not begin with its id, as typed topics write them. */
+export const framingKeyword = "x-blumfeld-framing";
+
+export const isForPlainJson = ({ text, type }: { readonly text: string; readonly type: string }): boolean =>
+  type === "JSON" && text.includes(framingKeyword) && Object(JSON.parse(text))[framingKeyword] === "none";
+
 /** Returns the bytes that stand before the payload of a message: a zero byte, the schema's id and the indexes. */
 export function payloadPrefix(id: number, indexes: Buffer): Buffer {
   const prefix = Buffer.alloc(prefixBytes);

@@ -1,8 +1,9 @@
 // Gives a topic with plain JSON records the columns of the JSON Schema that is registered for it.
+
+import { isForPlainJson } from "@blumfeld/registry/framing";
 import { columnsOfJsonSchema, timeFieldsOfJsonSchema } from "../formats/json/columns-of.ts";
 import { timestampLtzType } from "../types/index.ts";
 import type { TimeColumn } from "./columns-of-objects.ts";
-import { isForPlainJson } from "./schema-columns.ts";
 import type { TopicFormat } from "./topic-tables.ts";
 
 export const plainJsonOptions: TopicFormat["options"] = [
@@ -21,7 +22,7 @@ export interface FoundFormats {
 export function withDeclaredColumns(inferred: FoundFormats, schema: string | null): FoundFormats {
   const declared = schema === null ? null : columnsOfJsonSchema(schema);
   if (declared === null) return inferred;
-  const keepsOthers = !isForPlainJson(schema!) && inferred.format.options === plainJsonOptions;
+  const keepsOthers = !isForPlainJson({ type: "JSON", text: schema! }) && inferred.format.options === plainJsonOptions;
   const isOther = ({ name }: { readonly name: string }) => !declared.some((column) => column.name === name);
   const columns = [...declared, ...(keepsOthers ? inferred.format.columns.filter(isOther) : [])];
   const format = { columns, options: plainJsonOptions };

@@ -5,7 +5,7 @@ import { registeredData } from "@blumfeld/connect/registered-data";
 import { withoutByteOrderMark } from "@blumfeld/core/base";
 import { type AssumedSchema, withAssumedSchemas } from "@blumfeld/registry/assumed";
 import { RegistryCallError, RegistryClient, type RegistryConnection } from "@blumfeld/registry/client";
-import { readIndexes } from "@blumfeld/registry/framing";
+import { isForPlainJson, readIndexes } from "@blumfeld/registry/framing";
 import { HeaderIds, schemaHeader } from "@blumfeld/registry/header-ids";
 import { type AvroSchema, avroFormat, type ProtobufSchema, protobufFormat, SchemaError } from "@blumfeld/schemas";
 import { SqlError } from "../errors.ts";
@@ -17,7 +17,6 @@ import { columnsOfMessage } from "../formats/protobuf/columns-of.ts";
 import { schemaIdOf } from "../formats/registry/registry-options.ts";
 import { withNullable } from "../types/index.ts";
 import { columnsOfObjects } from "./columns-of-objects.ts";
-import { isForPlainJson } from "./schema-columns.ts";
 import type { RowsFormat, TopicFormat } from "./topic-tables.ts";
 
 /** The address of the registry if the user has named none: that of `blum start --with registry`. */
@@ -70,7 +69,7 @@ export class RegisteredSchemas {
     const framed = values.filter((value) => value.length >= prefixBytes && value[0] === 0);
     if (framed.length < values.length || (values.length === 0 && !this.#isNamed)) return null;
     const schema = await this.#found(() => this.#newest(`${topic}-value`, framed));
-    if (schema === null || (framed.length === 0 && schema.type === "JSON" && isForPlainJson(schema.text))) return null;
+    if (schema === null || (framed.length === 0 && isForPlainJson(schema))) return null;
     const sample = framed.find((value) => value.readInt32BE(1) === schema.id) ?? null;
     const format = await this.#tableFormat(schema, sample).catch((error: unknown) => {
       if (!(error instanceof SchemaError)) throw error;

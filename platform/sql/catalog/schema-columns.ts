@@ -7,11 +7,6 @@ import type { Field } from "../types/index.ts";
 
 type References = Parameters<typeof avroFormat.parse>[1];
 
-/** A JSON Schema with this keyword set to `none` is for records that do not begin with its id, as typed topics write them. */
-export const framingKeyword = "x-blumfeld-framing";
-
-export const isForPlainJson = (text: string): boolean => Object(JSON.parse(text))[framingKeyword] === "none";
-
 function columnsOf(type: SchemaType, text: string, references: References): readonly Field[] | null {
   if (type === "JSON") return columnsOfJsonSchema(text);
   if (type === "AVRO") return columnsOfAvro(avroFormat.parse(text, references, { isNew: false }) as AvroSchema);

@@ -53,6 +53,8 @@ export interface JobScript {
   readonly outdatedId?: string | undefined;
   /** Whether the job has begun by computing the table of a CREATE TABLE … AS or a materialized table again. */
   readonly recomputes?: true | undefined;
+  /** The hashes of the files whose functions the job calls, by their paths, as they were when it started. */
+  readonly functionFiles?: Readonly<Record<string, string>> | undefined;
   readonly materialized?: TableNote | undefined;
 }
 

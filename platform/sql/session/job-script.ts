@@ -2,13 +2,21 @@
 // names, and the statement itself.
 
 import { createHash } from "node:crypto";
-import { type CatalogFunction, defaultCatalogName, isDefault, pathText } from "../catalog/catalogs.ts";
+import {
+  type CatalogFunction,
+  type Catalogs,
+  defaultCatalogName,
+  isDefault,
+  lacksCluster,
+  pathText,
+} from "../catalog/catalogs.ts";
 import { remoteTypeOf } from "../catalog/remote/remote-options.ts";
 import { showCreateCatalog, showCreateTable, showCreateView } from "../catalog/show-create.ts";
 import type { ObjectPath } from "../catalog/table.ts";
 import type { StatementPlan } from "../jobs/runnable-plan.ts";
 import { changedScript, readJobScript } from "../jobs/stored-script.ts";
 import { parseScript } from "../syntax/index.ts";
+import { Lexer } from "../syntax/lexer.ts";
 import type { Statement, StatementOf } from "../syntax/statements.ts";
 import { quotedText } from "../syntax/text.ts";
 import { sessionZoneName, timeZoneSetting } from "../values/session-zone.ts";
@@ -74,13 +82,28 @@ export function writeJobScript(
   addPlace(current);
   const text =
     set === null
-      ? statement.text
+      ? withAddress(statement, catalogs)
       : `EXECUTE STATEMENT SET BEGIN\n${set.map((insert) => `${insert.text};\n`).join("")}END`;
   return changedScript(null, {
     // The next process may run on a machine in another time zone.
     settings: { ...Object.fromEntries(settings), [timeZoneSetting]: sessionZoneName(settings) },
     statements: [...places.values(), `USE ${pathText(current)}`, ...functions, ...created.values(), text],
   });
+}
+
+/** Like the other tables of a script, that of a CREATE TABLE … AS gets the address that it has taken from its session. */
+function withAddress(statement: Statement, { cluster = {} }: Catalogs): string {
+  const { text } = statement;
+  if (statement.kind !== "createTable" || !lacksCluster(statement.options)) return text;
+  const added = Object.entries(cluster)
+    .filter(([name]) => !statement.options.has(`properties.${name}`))
+    .map(([name, value]) => `${quotedText(`properties.${name}`)} = ${quotedText(value)}, `);
+  const lexer = new Lexer(text);
+  // Only the list of options has a WITH that is followed by a parenthesis.
+  for (let [last, token] = [lexer.next(), lexer.next()]; token.kind !== "end"; [last, token] = [token, lexer.next()])
+    if (last.key === "WITH" && token.key === "(")
+      return text.slice(0, token.end) + added.join("") + text.slice(token.end);
+  return text;
 }
 
 /**

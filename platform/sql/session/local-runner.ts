@@ -13,7 +13,7 @@ import { type JobSettings, readJobSettings } from "../jobs/job-settings.ts";
 import type { Jobs, NewJob, RunningJob, StoredJob } from "../jobs/jobs.ts";
 import { inspectingHost, type StatementPlan } from "../jobs/runnable-plan.ts";
 import { checkDrain, savepointFolderIn } from "../jobs/stop-options.ts";
-import { readJobScript } from "../jobs/stored-script.ts";
+import { changedScript, readJobScript } from "../jobs/stored-script.ts";
 import type { SubtaskThreads } from "../jobs/subtask-messages.ts";
 import { isFixedSetting } from "../plan/base/settings.ts";
 import { completionsOf, parseScript } from "../syntax/index.ts";
@@ -30,6 +30,7 @@ import { programScript, writeJobScript } from "./job-script.ts";
 import type { LiveSession, PlannedJob } from "./live/live-session.ts";
 import type { TableJobs } from "./live/table-jobs.ts";
 import { MaterializedTables } from "./materialized-tables.ts";
+import { hashesOfPlaces } from "./module-function.ts";
 import { RemoteCatalogs } from "./remote-catalogs.ts";
 import { jobColumns, type SessionPlan } from "./result.ts";
 import { ResultSink } from "./result-sink.ts";
@@ -307,7 +308,8 @@ export class LocalRunner implements StatementRunner {
     this.#modules.clear();
     const set = statement.kind === "endStatementSet" ? this.session.state.statementSet : null;
     const result = this.session.execute(statement);
-    const script = (): string => writeJobScript(statement, set, this.session.state);
+    const functionFiles = hashesOfPlaces(this.#modules);
+    const script = (): string => changedScript(writeJobScript(statement, set, this.session.state), { functionFiles });
     switch (result.kind) {
       case "rows":
         return fixedExecution(result.columns, result.rows);

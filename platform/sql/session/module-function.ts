@@ -16,6 +16,23 @@ const hashes = new Map<string, string>();
 /** The files of functions that this thread has loaded, each with the hash of the content that it had then. */
 export const loadedFunctionFiles: ReadonlyMap<string, string> = hashes;
 
+/** The hashes of the loaded files with the functions at these places. Undefined if there are none. */
+export function hashesOfPlaces(places: Iterable<string>): Record<string, string> | undefined {
+  const paths = new Set(Array.from(places, (place) => resolve(place.split("#")[0]!)));
+  const loaded = [...hashes].filter(([path]) => paths.has(path));
+  return loaded.length === 0 ? undefined : Object.fromEntries(loaded);
+}
+
+/** The error for a file that is needed in its present version, which a process cannot load a second time. */
+export const changedFileError = (path: string, consequence: string): SqlError =>
+  new SqlError(
+    "plan",
+    `${path} was changed after this process had loaded it, so ${consequence}. Restart the process, or give the file a new name.`,
+  );
+
+export const isChangedOnDisk = (path: string): boolean =>
+  hashOf(createRequire(path).resolve(path)) !== hashes.get(path);
+
 /** Whether CREATE FUNCTION names a file, and not a Java class. */
 export const isModulePlace = (place: string): boolean => /[#/\\]|\.[cm]?[jt]s$/.test(place);
 

@@ -10,7 +10,7 @@ import type { JobSettings } from "../jobs/job-settings.ts";
 import { inspectingHost, type StatementPlan } from "../jobs/runnable-plan.ts";
 import { readJobScript } from "../jobs/stored-script.ts";
 import { parseScript } from "../syntax/index.ts";
-import { loadedFunctionFiles } from "./module-function.ts";
+import { changedFileError, loadedFunctionFiles } from "./module-function.ts";
 import { plannerFor } from "./planner.ts";
 import { Session } from "./session.ts";
 import type { SessionState } from "./state.ts";
@@ -80,10 +80,7 @@ export function planOfProgram(
   const plan = planScript(script, (table) => abilities.get(keyOf(table))!, constants)!;
   for (const [path, hash] of loadedFunctionFiles)
     if (functionFiles.get(path) !== hash)
-      throw new SqlError(
-        "plan",
-        `${path} was changed after this process had loaded it, so the job's threads would run different versions of it. Restart the process, or give the file a new name.`,
-      );
+      throw changedFileError(path, "the job's threads would run different versions of it");
   return plan;
 }
 

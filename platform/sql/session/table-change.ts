@@ -17,6 +17,7 @@ import { isSameJob, isSameTable, type Definition as Job, whyNotInPlace } from ".
 import { checkpointSetting } from "./live/freshness.ts";
 import type { LiveSession } from "./live/live-session.ts";
 import { storedTableOf } from "./live/table-note.ts";
+import { changedFileError, isChangedOnDisk } from "./module-function.ts";
 
 /** Lets a table be computed again although records of its input are gone. */
 export const partialInputSetting = "blumfeld.materialized-table.accept-partial-input";
@@ -80,7 +81,17 @@ function otherRowsReason(old: Job, wanted: Job, found: ReadonlySet<string>): str
     const isSame = found.has(name) ? hasSameTopic : isSameInput;
     if (!earlier.some((each) => isSame(each, input))) return `the definition of ${input.table.path[2]} has changed`;
   }
-  return changedSettingOf(old, wanted);
+  return changedSettingOf(old, wanted) ?? changedFileOf(old, wanted);
+}
+
+/** Throws if this process would go on with an outdated version of a function. */
+function changedFileOf(old: Job, wanted: Job): string | null {
+  const before = readJobScript(old.script).functionFiles ?? {};
+  for (const [path, hash] of Object.entries(readJobScript(wanted.script).functionFiles ?? {})) {
+    if (isChangedOnDisk(path)) throw changedFileError(path, "the table would keep the results of its old functions");
+    if ((before[path] ?? hash) !== hash) return `${path} has changed`;
+  }
+  return null;
 }
 
 /** Statements that differ only in their layout, their comments or the case of keywords give the same text. */

@@ -10,7 +10,7 @@ import { columnsOf, type Edit, filesOf, type Project, plainQueryOf, randomEdit, 
 import { type Row, type Site, startSite } from "./site.ts";
 
 const editCount = 4;
-const settleMsMax = 60_000;
+const settleMsMax = 30_000;
 const lookEveryMs = 50;
 
 class Sequence {
@@ -88,7 +88,7 @@ class Sequence {
       await this.#settle(versions);
     }
     const { code, error, out } = await this.#watching(versions, this.#apply(project));
-    this.trace.push(`${out}${code === 0 ? "" : error}`.trim());
+    this.trace.push(`${out}`.trim());
     const isChanged = plainQueryOf(project) !== plainQueryOf(this.#project);
     const isRefused = effect === "is refused" || (this.#hasExpired && isChanged);
     if (isRefused !== (code !== 0)) throw new Error(`the apply has ended with ${code}: ${error}`);

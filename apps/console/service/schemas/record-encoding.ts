@@ -1,7 +1,7 @@
 // Encodes the key or value of a new record with a schema of the registry, from JSON in which integers keep their digits.
 import { parseExact } from "@blumfeld/core/json";
 import { rulesFor } from "@blumfeld/registry/client";
-import { payloadPrefix, prefixBytes, writeIndexes } from "@blumfeld/registry/framing";
+import { isForPlainJson, payloadPrefix, prefixBytes, writeIndexes } from "@blumfeld/registry/framing";
 import { AvroSchema, ProtobufSchema, type Schema, schemaFormats } from "@blumfeld/schemas";
 import { badRequest } from "../base/console-error.ts";
 import { withBytes } from "../decoding/value-text.ts";
@@ -26,7 +26,8 @@ export async function encodeWithSchema(
     isNew: false,
   });
   const bytes = encoded(schema, stored.id, text);
-  return rules === null ? bytes : rules.apply(bytes, prefixBytes);
+  const framed = rules === null ? bytes : rules.apply(bytes, prefixBytes);
+  return isForPlainJson(stored) ? framed.subarray(prefixBytes) : framed;
 }
 
 function encoded(schema: Schema, id: number, text: string): Buffer {

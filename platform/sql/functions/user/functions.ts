@@ -114,6 +114,13 @@ export function fitted(
   args: readonly TypedExpression[],
   at: Place,
 ): readonly TypedExpression[] {
+  const wrong = takes.find((each) => each?.type === undefined);
+  if (wrong !== undefined)
+    throw new SqlError(
+      "validate",
+      `the function's \`takes\` has ${JSON.stringify(wrong)}; write a type such as sql.int`,
+      at,
+    );
   const fits = (arg: TypedExpression, type: SqlType): boolean =>
     arg.type.kind === "NULL" ||
     (isCharacter(arg.type) && isCharacter(type)) ||

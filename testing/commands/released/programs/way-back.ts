@@ -14,7 +14,7 @@ interface Job {
 }
 
 /** The settings that the manual says to remove. */
-const newerSettings = ["blumfeld.ancestors", "blumfeld.table", "blumfeld.table.read.as"];
+const newerSettings = ["ancestors", "growth", "project", "table", "table.read.as"].map((name) => `blumfeld.${name}`);
 /** How many results each job has in the end. Each of the four starts adds a record to the input. */
 const resultCounts = { lasting: 4, cancelled: 3, newer: 4, meanwhile: 4 };
 

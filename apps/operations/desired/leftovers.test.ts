@@ -1,0 +1,29 @@
+import { startCluster } from "@blumfeld/testing/support/test-cluster.ts";
+import { expect, test } from "vitest";
+import { parseDesiredState } from "./desired-state.ts";
+import { brokerLeftovers } from "./leftovers.ts";
+import { topicChanges } from "./topic-changes.ts";
+
+test("a plan names its own project's topics, and the undeclared values of declared names", async () => {
+  await using cluster = await startCluster();
+  const admin = cluster.admin();
+  const stateOf = (text: string) => parseDesiredState(text, "blum.yaml");
+  const create = async (text: string, project?: string) => {
+    for (const change of await topicChanges(admin, stateOf(text).topics, project)) await change.make(admin);
+  };
+  const leftovers = async (text: string) =>
+    (await brokerLeftovers(admin, stateOf(text), "shop")).map(({ kind, name, text }) => `${kind} ${name}: ${text}`);
+  const first = "topics: { orders: { configs: { retention.ms: 5000 } }, alerts: {} }";
+  await create(first, "shop");
+  await create("topics: { loans: {} }", "bank");
+  await create("topics: { manual: {} }");
+  expect(await leftovers(first)).toEqual([]);
+  expect(await leftovers("topics: { orders: {} }")).toEqual([
+    "topic alerts: the project shop no longer declares it, and it keeps its records",
+    "topic orders: retention.ms=5000 is not in the file, and still applies",
+  ]);
+  expect(await leftovers("topics: { orders: { configs: { retention.ms: null } }, alerts: absent }")).toEqual([]);
+
+  const [described] = await admin.describeConfigs([{ type: "topic", name: "orders" }]);
+  expect(described!.entries.map(({ name }) => name)).not.toContain("blumfeld.project");
+});
