@@ -25,6 +25,7 @@ export { uuidAt } from "./recent-uuids.ts";
 export * from "./resender.ts";
 export * from "./roster.ts";
 export * from "./secrets.ts";
+export * from "./side-by-side.ts";
 export * from "./sum.ts";
 export * from "./text.ts";
 export * from "./tls.ts";

@@ -5,7 +5,7 @@ export const checkSummaries: Readonly<Record<string, string>> = {
   budgets: "one user sends expensive statements, schemas and configurations, and the others are still answered",
   chaos: "three nodes under load are killed, paused and cut off, and their disks fill, are wiped or are damaged",
   compat: "clients, tools and servers of other projects against ours",
-  costs: "the system calls and allocated bytes of the hot paths, compared with the last release",
+  costs: "the system calls and allocated bytes of the hot paths, and the round trips to distant peers",
   crash: "kill -9 and power losses lose no acknowledged record",
   "exactly-once": "transactions copy every record once while processes are killed",
   examples: "the programs of examples/",

@@ -1,5 +1,6 @@
 // The table of the measures of the services and libraries around the broker, with their sizes.
 
+import { worksByPeer } from "../distance/all-works.ts";
 import { consumerMemoryFigures, measureConsumerMemory } from "./age/consumer-memory.ts";
 import { demoFigures, measureDemo } from "./age/demo-age.ts";
 import { historySuite } from "./age/start-history.ts";
@@ -75,6 +76,12 @@ export function platformSuites(options: Options): Suite[] {
     standbySuite(options),
     queueSuite(options),
     sizesSuite(options),
+    ...Object.values(worksByPeer).flatMap(({ timed }) =>
+      timed.map(({ figures, measure, name }) => ({
+        ...ownSuite(`distance-${name}`, figures, rounds, measure),
+        sets: { distance: [`distance-${name}`] },
+      })),
+    ),
     historySuite(rounds),
     fixturesSuite(rounds),
     ownSuite("consumer-memory", consumerMemoryFigures, rounds, measureConsumerMemory),

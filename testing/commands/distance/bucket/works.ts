@@ -1,0 +1,4 @@
+// The work that talks to a bucket.
+import type { Works } from "../work.ts";
+
+export const bucketWorks: Works = { counted: [], timed: [] };
