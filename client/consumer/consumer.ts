@@ -465,7 +465,14 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
     const options = withRedelivery(joined, this.#group, this.#cluster, this.#set);
     if (options.transaction !== undefined) await this.#runInTransactions(options);
     else if (options.database !== undefined) {
-      const stored = new DatabaseRun(options, this.#given, this.#options, this.#cluster, this.#set);
+      const stored = new DatabaseRun(
+        options,
+        this.#given,
+        this.#options,
+        this.#cluster,
+        this.#set,
+        (partition) => void this.#group?.committer.noteWait(partition),
+      );
       await this.#run(stored.options, () => stored.open(), stored).finally(() => stored.close());
     } else await this.#run(options, async () => {});
     // A handler's own call of `close` has not waited, so the program learns here that the consumer is closed.

@@ -2,7 +2,7 @@
 // the database. The move comes last and fails if anyone else has moved it, so a stalled member commits nothing, and holds
 // no lock on the position. The group's offsets are still committed, but only show the lag.
 
-import { outageDelayMs, uuidZero } from "@blumfeld/core/base";
+import { idleTransactionMsMax, outageDelayMs, uuidZero } from "@blumfeld/core/base";
 import { continuedOffset, redeliveryTopic } from "@blumfeld/core/model";
 import { clientError, KafkaError } from "../base/errors.ts";
 import { thrownMessage } from "../base/thrown.ts";
@@ -16,6 +16,7 @@ import {
   PositionTables,
   type StoredPosition,
 } from "../database/position-tables.ts";
+import { DatabaseSilent, WatchedTransactions } from "../database/watched-transactions.ts";
 import type { FailureDecision, RunContext } from "../handlers/handler-run.ts";
 import { failureOrigin, originalTimestampHeader } from "../retry/failure-headers.ts";
 import { oldestCopyMs } from "../retry/oldest-copy.ts";
@@ -49,7 +50,7 @@ class PositionMoved extends Error {
 }
 
 /** A lost connection, a lack of resources, a shutdown, a conflict of transactions, or a server that is now a standby. */
-const passingStates = /^(080|53[0-3]|57P|40|25006)/;
+const passingStates = /^(080|53[0-3]|57P|40|25006|25P03)/;
 
 /** For an error outside the handler. The libraries report a lost connection as a plain Error. */
 function isPassing(error: unknown): boolean {
@@ -58,6 +59,7 @@ function isPassing(error: unknown): boolean {
   return state === null ? !(error instanceof TypeError) : passingStates.test(state);
 }
 
+const idleDoublingsMax = 5;
 const pruningIntervalMs = 3_600_000;
 /** Allows for clocks that differ, and for the time between the note of a failure and its copy. */
 const pruningMarginMs = 86_400_000;
@@ -80,6 +82,9 @@ export class DatabaseRun {
   /** What this member has last seen in the database. If it is outdated, the next move fails. */
   readonly #known = new WeakMap<AssignedPartition, StoredPosition>();
   readonly #client: ClientOptions;
+  readonly #transactions: WatchedTransactions;
+  /** Tells the group that a partition waits for the database. */
+  readonly #onWait: (partition: AssignedPartition) => void;
   #prunedMs = Number.NEGATIVE_INFINITY;
 
   constructor(
@@ -88,6 +93,7 @@ export class DatabaseRun {
     consumer: ResolvedConsumerOptions,
     cluster: ClusterClient,
     partitions: PartitionSet,
+    onWait: (partition: AssignedPartition) => void = () => {},
   ) {
     const invalid = (why: string) => clientError("CLIENT_INVALID_OPTION", `run with the option database ${why}`);
     const { database, orderBy = "partition" } = given;
@@ -98,6 +104,8 @@ export class DatabaseRun {
       throw invalid('needs a consumer with isolationLevel: "read_committed", or it would process aborted records');
     if (orderBy !== "partition") throw invalid(`cannot have orderBy=${orderBy}: a partition has only one position`);
     this.#given = given;
+    this.#transactions = new WatchedTransactions(database, cluster.context);
+    this.#onWait = onWait;
     this.#client = clientOptionsOf(client);
     this.#cluster = cluster;
     this.#partitions = partitions;
@@ -153,7 +161,7 @@ export class DatabaseRun {
 
   async #storedStart(partition: AssignedPartition): Promise<Position | "beginning" | null> {
     this.#known.delete(partition);
-    const stored = await this.#withTables((tables) => tables.read(partition));
+    const stored = await this.#withTables((tables) => tables.read(partition), partition);
     if (stored !== null) this.#known.set(partition, stored);
     if (stored === null || stored.topicId === this.#cluster.metadata.topic(partition.topic)?.id) return stored;
     return continued(stored, partition, await this.#presentTopic(partition)) ?? "beginning";
@@ -216,8 +224,9 @@ export class DatabaseRun {
   /** Reads the position from which the call has to move. Null if the call must not be handled now. */
   async #positionBefore({ from, partition, to }: Call): Promise<StoredPosition | null> {
     const before = this.#known.get(partition);
-    const stored = await this.#withTables((tables) =>
-      before === undefined ? tables.readOrInsert(partition, from) : tables.read(partition),
+    const stored = await this.#withTables(
+      (tables) => (before === undefined ? tables.readOrInsert(partition, from) : tables.read(partition)),
+      partition,
     );
     if (stored === null) {
       const problem = `the row of ${partition.topic}-${partition.partition} has disappeared from blumfeld_positions`;
@@ -245,18 +254,20 @@ export class DatabaseRun {
   }
 
   async #move(
-    { partition }: Call,
+    { partition, waits }: Call,
     from: StoredPosition,
     to: Position,
     work: (tables: PositionTables, transaction: unknown) => Promise<void>,
   ): Promise<void> {
-    const moved = await this.#withTables(async (tables, transaction) => {
+    const workAndMove = async (tables: PositionTables, transaction: unknown): Promise<StoredPosition> => {
       await work(tables, transaction);
       const position = await tables.move(partition, from, to);
       if (position === null) throw new PositionMoved();
       return position;
-    });
-    this.#known.set(partition, moved);
+    };
+    // A handler that blocks the event loop sends no pings, so each further attempt gets more time.
+    const idleMsMax = idleTransactionMsMax * 2 ** Math.min(waits, idleDoublingsMax);
+    this.#known.set(partition, await this.#withTables(workAndMove, partition, idleMsMax));
   }
 
   async #decide(
@@ -265,7 +276,7 @@ export class DatabaseRun {
     ask: (waits: number) => ReturnType<OnError> | undefined,
   ): Promise<FailureDecision> {
     const mustWait = call.stage === "handler" ? passingStates.test(sqlStateOf(error) ?? "") : isPassing(error);
-    if (mustWait || error instanceof ConnectionLost) return this.#wait(call, error);
+    if (mustWait || error instanceof ConnectionLost || error instanceof DatabaseSilent) return this.#wait(call, error);
     // After the handler, class 42 means that the positions' table is missing or may not be written.
     if (call.stage === "before" || (call.stage === "after" && sqlStateOf(error)?.startsWith("42"))) return "stop";
     try {
@@ -317,15 +328,21 @@ export class DatabaseRun {
     return { retryAfterMs: call.waits === 1 ? 1 : outageDelayMs(call.waits - 2) };
   }
 
-  #warn({ partition, topic }: AssignedPartition, error: unknown): void {
-    const fields = { topic, partition, error: thrownMessage(error) };
+  #warn(waiting: AssignedPartition | undefined, error: unknown): void {
+    const fields = { topic: waiting?.topic, partition: waiting?.partition, error: thrownMessage(error) };
     this.#cluster.context.programLogger.warn(fields, "the database is unavailable, so a partition waits for it");
+    if (waiting !== undefined) this.#onWait(waiting);
   }
 
-  async #withTables<Result>(work: (tables: PositionTables, transaction: unknown) => Promise<Result>): Promise<Result> {
+  #withTables<Result>(
+    work: (tables: PositionTables, transaction: unknown) => Promise<Result>,
+    partition?: AssignedPartition,
+    idleMsMax = idleTransactionMsMax,
+  ): Promise<Result> {
     const { database } = this.#given;
-    return await database.transaction((transaction) =>
-      work(new PositionTables(database, transaction, this.#groupId), transaction),
+    return this.#transactions.run(
+      (transaction) => work(new PositionTables(database, transaction, this.#groupId), transaction),
+      { idleMsMax, onSilent: (error) => this.#warn(partition, error) },
     );
   }
 }

@@ -11,6 +11,23 @@ export interface Database<Transaction> {
   query(transaction: Transaction, text: string, values: readonly (string | null)[]): Promise<readonly unknown[]>;
 }
 
+/** What an adapter can do beyond the interface, because it knows a pool of `pg`. */
+export interface PoolAccess {
+  /** The server's host and port, for messages. */
+  address(): string;
+  /** Runs a statement on a new connection, since those of the pool may all be dead or busy. */
+  ask(text: string, values: readonly string[], timeoutMs: number): Promise<readonly unknown[]>;
+  /** Like `Database.transaction`. It sends the statement `first` with BEGIN, and passes on how to close the connection. */
+  transaction?<Result>(work: (transaction: unknown) => Promise<Result>, opening: Opening): Promise<Result>;
+}
+
+export interface Opening {
+  readonly first: string;
+  onConnected(close: () => void): void;
+}
+
+export const poolAccesses = new WeakMap<Database<unknown>, PoolAccess>();
+
 interface PgStatement {
   readonly name: string;
   readonly text: string;
@@ -55,34 +72,84 @@ export function pgDatabase<Client extends PgClient>(
 ): Database<Client> {
   if (typeof pool?.totalCount !== "number") throw clientError("CLIENT_INVALID_ARGUMENT", "pgDatabase needs a pg.Pool");
   const names = new Map<string, string>();
-  return {
-    async transaction(work) {
-      const client = await pool.connect();
-      let isBroken = false;
-      // Without a listener, a lost connection would end the process. The next statement reports the loss.
-      const onBroken = (): void => {
-        isBroken = true;
-      };
-      client.on("error", onBroken);
-      try {
-        await client.query("BEGIN");
-        const result = await work(client);
-        const { command } = await client.query("COMMIT");
-        if (command === "COMMIT") return result;
-        throw new Error("the transaction was rolled back, because one of its statements had failed");
-      } catch (error) {
-        await client.query("ROLLBACK").catch(onBroken);
-        throw error;
-      } finally {
-        client.release(isBroken);
-        client.off("error", onBroken);
-      }
-    },
+  async function transaction<Result>(work: (client: Client) => Promise<Result>, opening?: Opening): Promise<Result> {
+    const client = await pool.connect();
+    let isBroken = false;
+    let isReleased = false;
+    // Without a listener, a lost connection would end the process. The next statement reports the loss.
+    const onBroken = (): void => {
+      isBroken = true;
+    };
+    const release = (): void => {
+      if (isReleased) return;
+      isReleased = true;
+      client.release(isBroken);
+      if (!isBroken) client.off("error", onBroken);
+    };
+    client.on("error", onBroken);
+    try {
+      opening?.onConnected(() => {
+        onBroken();
+        release();
+      });
+      await client.query(opening === undefined ? "BEGIN" : `BEGIN; ${opening.first}`);
+      const result = await work(client);
+      const { command } = await client.query("COMMIT");
+      if (command === "COMMIT") return result;
+      throw new Error("the transaction was rolled back, because one of its statements had failed");
+    } catch (error) {
+      if (!isReleased) await client.query("ROLLBACK").catch(onBroken);
+      throw error;
+    } finally {
+      release();
+    }
+  }
+  const database: Database<Client> = {
+    transaction: (work) => transaction(work),
     async query(client, text, values) {
       refuseOutside(client, pool);
       return (await client.query(prepare ? named(text, names) : text, [...values])).rows;
     },
   };
+  return withPool(database, pool, transaction);
+}
+
+interface PoolParts {
+  readonly options?: object;
+  readonly Client?: new (
+    options: object,
+  ) => Omit<PgClient, "release"> & { host: string; port: number; connect(): Promise<unknown>; end(): Promise<void> };
+}
+
+/** Notes the access to the pool, if that is one of `pg`. */
+function withPool<Transaction>(
+  database: Database<Transaction>,
+  pool: unknown,
+  transaction?: PoolAccess["transaction"],
+) {
+  const { Client, options } = Object(pool) as PoolParts;
+  if (Client === undefined || options === undefined) return database;
+  poolAccesses.set(database, {
+    ...(transaction && { transaction }),
+    address() {
+      const { host, port } = new Client(options);
+      return `${host}:${port}`;
+    },
+    async ask(text, values, timeoutMs) {
+      // The pool's password is not enumerable.
+      const login = { ...options, ...("password" in options && { password: options.password }) };
+      const client = new Client({ ...login, connectionTimeoutMillis: timeoutMs, query_timeout: timeoutMs });
+      // The calls report a lost connection.
+      client.on("error", () => {});
+      try {
+        await client.connect();
+        return (await client.query(text, [...values])).rows;
+      } finally {
+        client.end().catch(() => {});
+      }
+    },
+  });
+  return database;
 }
 
 /** The database of Drizzle. `sql` is the function of that name in `drizzle-orm`. */
@@ -90,7 +157,7 @@ export function drizzleDatabase<Statement, Transaction extends { execute(stateme
   db: { transaction<Result>(work: (transaction: Transaction) => Promise<Result>): Promise<Result> },
   sql: SqlTag<Statement>,
 ): Database<Transaction> {
-  return {
+  const database: Database<Transaction> = {
     transaction: (work) => db.transaction(work),
     async query(transaction, text, values) {
       refuseOutside(transaction, db);
@@ -99,6 +166,7 @@ export function drizzleDatabase<Statement, Transaction extends { execute(stateme
       return Array.isArray(result) ? result : (result as { readonly rows: unknown[] }).rows;
     },
   };
+  return withPool(database, (db as { readonly $client?: unknown }).$client);
 }
 
 /** The database of Kysely. `sql` is the function of that name in `kysely`. */

@@ -3,7 +3,7 @@
 // requests.
 //
 // A new batch may be sent as soon as one of these is true: the batch is full; `lingerMs` is above 0 and has passed; `lingerMs` is 0 and the batch's broker has
-// no produce request in flight; a flush is in flight; a call waits for buffer space.
+// no produce request in flight, or is distant and had its last one a while ago; a flush is in flight; a call waits for buffer space.
 import { clientBackoffMs, type TimerHandle, type Uuid, uuidZero } from "@blumfeld/core/base";
 import { batchHeaderBytes, type ProducerFields } from "@blumfeld/core/model";
 import { ApiKey, type ProduceRequestInit, type ProduceResponse } from "@blumfeld/core/protocol";
@@ -33,10 +33,17 @@ interface Node {
   /** Partitions that this broker leads and that have batches to send. */
   readonly ready: Set<PartitionQueue>;
   inFlight: number;
+  /** The shortest time that a request has taken, which tells distance from load. */
+  roundTripMsMin: number;
+  lastSentMs: number;
+  /** Whether a timer will look at the batches that wait for their turn. */
+  isTimed: boolean;
   isConnecting: boolean;
 }
 
 const versionWithTopicIds = 13;
+/** With a nearer broker, waiting for the request in flight costs less than further requests would. */
+const distantMsMin = 10;
 /** The shortest time for which a partition must be missing from the metadata before its records are refused. */
 const missingMsMin = 500;
 /** How many bytes of a produce request are reserved for everything except batches, such as topic names. */
@@ -205,7 +212,15 @@ export class Sender implements AccumulatorListener {
   #nodeOf(nodeId: number): Node {
     let node = this.#nodes.get(nodeId);
     if (node === undefined) {
-      node = { nodeId, ready: new Set(), inFlight: 0, isConnecting: false };
+      node = {
+        nodeId,
+        ready: new Set(),
+        inFlight: 0,
+        roundTripMsMin: Number.POSITIVE_INFINITY,
+        lastSentMs: 0,
+        isTimed: false,
+        isConnecting: false,
+      };
       this.#nodes.set(nodeId, node);
     }
     return node;
@@ -373,7 +388,21 @@ export class Sender implements AccumulatorListener {
     if (batch.isClosed || batch.attempts > 0 || queue.waiting.length > 1 || this.#isUrgent) return true;
     if (batch.uncompressedBytes >= this.#options.batchBytes) return true;
     if (this.#options.lingerMs > 0) return !this.#lingering.has(queue);
-    return node.inFlight === 0;
+    return node.inFlight === 0 || this.#isTurnOfDistant(node);
+  }
+
+  /** Spreads the requests that may be in flight evenly over the round trip, so that no record waits for a whole one. */
+  #isTurnOfDistant(node: Node): boolean {
+    if (node.roundTripMsMin < distantMsMin || !Number.isFinite(node.roundTripMsMin) || node.isTimed) return false;
+    const { clock, deadlines } = this.#cluster.context;
+    const waitMs = node.lastSentMs + node.roundTripMsMin / this.#inFlightRequestsMax - clock.monotonicMs();
+    if (waitMs <= 0) return true;
+    node.isTimed = true;
+    deadlines.after(waitMs, () => {
+      node.isTimed = false;
+      this.#schedule();
+    });
+    return false;
   }
 
   #ship(node: Node, connection: BrokerConnection, shipments: Shipment[]): void {
@@ -381,16 +410,19 @@ export class Sender implements AccumulatorListener {
     const { body, hasAllIds } = this.#produceRequest(shipments);
     const isV1 = this.transactions?.isV2 === false;
     const { clock, metrics } = this.#cluster.context;
-    if (metrics !== null) {
-      const now = clock.monotonicMs();
+    const sentMs = clock.monotonicMs();
+    if (metrics !== null)
       for (const { batch } of shipments)
-        if (batch.attempts === 1) metrics.took("record.queue.time", now - batch.createdMs);
-    }
+        if (batch.attempts === 1) metrics.took("record.queue.time", sentMs - batch.createdMs);
     const versionMax = isV1 ? produceVersionMaxV1 : hasAllIds ? undefined : versionWithTopicIds - 1;
     node.inFlight++;
+    node.lastSentMs = sentMs;
     connection
       .request(ApiKey.Produce, body, { versionMax, noAnswer: acks === 0, timeoutMs: requestTimeoutMs })
-      .then((answer) => (acks === 0 ? this.#unconfirmed(shipments) : this.#onAnswer(shipments, answer)))
+      .then((answer) => {
+        node.roundTripMsMin = Math.min(node.roundTripMsMin, clock.monotonicMs() - sentMs);
+        return acks === 0 ? this.#unconfirmed(shipments) : this.#onAnswer(shipments, answer);
+      })
       .catch((error: unknown) => this.#onRequestFailed(shipments, error))
       .finally(() => {
         node.inFlight--;

@@ -26,6 +26,7 @@ export * from "./resender.ts";
 export * from "./roster.ts";
 export * from "./secrets.ts";
 export * from "./side-by-side.ts";
+export * from "./silence.ts";
 export * from "./sum.ts";
 export * from "./text.ts";
 export * from "./tls.ts";

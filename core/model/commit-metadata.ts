@@ -97,6 +97,17 @@ export function parseCommitMetadata(metadata: Text): CommitMetadata {
   return { kind: "replay", sent, sending, hasGroups: groups !== undefined };
 }
 
+/** Earlier releases ignore a further field of a worker's metadata. The next ordinary commit removes it. */
+const waitNote = ":awaits-database";
+
+/** Adds the note that a worker waits for its database. Any other metadata stays as it is. */
+export function withWaitNote(metadata: Text): string {
+  const { count, rest } = splitCountNote(metadata);
+  return withCountNote(parseCommitMetadata(rest).kind === "worker" ? rest + waitNote : rest, count)!;
+}
+
+export const hasWaitNote = (metadata: Text): boolean => splitCountNote(metadata).rest.endsWith(waitNote);
+
 export function isCheckpointCommit({ metadata }: { readonly metadata?: string | null }): boolean {
   return parseCommitMetadata(metadata).kind === "checkpoint";
 }

@@ -1,10 +1,12 @@
 // The connections of all outgoing HTTP requests, with their certificates and their proxy. The `fetch` of Node.js supports
 // neither, and has no separate limits for connecting and for silence. Repeats no request. To send one, use `callHttp`.
+
 import { type IncomingMessage, Agent as PlainAgent, request as plainRequest } from "node:http";
 import { Agent as SecureAgent, request as secureRequest } from "node:https";
 import { isIP, type Socket } from "node:net";
 import { connect } from "node:tls";
 import type { TlsMaterial } from "@blumfeld/core/base";
+import { withOutgoingOptions } from "../transport/outgoing.ts";
 import { dialOptions } from "../transport/tls-context.ts";
 
 /** The part of `fetch` that `callHttp` needs. So a program can put its own `fetch` in the place of an `HttpClient`. */
@@ -44,12 +46,15 @@ export interface HttpClientOptions {
 
 /** An idle connection is closed before most servers would close it, so that no request meets a closing connection. */
 const agentOptions = { keepAlive: true, timeout: 4_000 };
+const secureAgent = () => withOutgoingOptions(new SecureAgent(agentOptions));
+/** A connection to a proxy serves one request. */
+const proxyAgent = () => withOutgoingOptions(new PlainAgent());
 
 /** Follows no redirects, because they would show its certificate to a server that the user has not named. */
 export class HttpClient {
   readonly #options: HttpClientOptions;
-  readonly #plain = new PlainAgent(agentOptions);
-  #secure = new SecureAgent(agentOptions);
+  readonly #plain = withOutgoingOptions(new PlainAgent(agentOptions));
+  #secure = secureAgent();
   #tls: TlsMaterial | null = null;
 
   constructor(options: HttpClientOptions = {}) {
@@ -100,11 +105,11 @@ export class HttpClient {
     if (url.protocol !== "https:")
       return proxy === undefined
         ? plainRequest(url, { ...options, agent: this.#plain })
-        : plainRequest({ ...options, ...proxy, path: url.href, agent: false });
+        : plainRequest({ ...options, ...proxy, path: url.href, agent: proxyAgent() });
     const host = url.hostname.replace(/^\[|\]$/g, "");
     const tls = this.#options.tls?.() ?? null;
     // New certificates need new connections. The old agent still serves its running requests.
-    if (tls !== this.#tls) [this.#tls, this.#secure] = [tls, new SecureAgent(agentOptions)];
+    if (tls !== this.#tls) [this.#tls, this.#secure] = [tls, secureAgent()];
     const dial = tls !== null ? dialOptions(host, tls) : isIP(host) === 0 ? { servername: host } : {};
     if (proxy === undefined) return secureRequest(url, { ...options, ...dial, agent: this.#secure });
     const socket = await tunnel(proxy, `${url.hostname}:${url.port || 443}`, signal);
@@ -114,7 +119,7 @@ export class HttpClient {
 
 function tunnel(proxy: HttpProxy, target: string, signal: AbortSignal): Promise<Socket> {
   return new Promise((resolve, reject) => {
-    plainRequest({ ...proxy, method: "CONNECT", path: target, headers: { host: target }, signal, agent: false })
+    plainRequest({ ...proxy, method: "CONNECT", path: target, headers: { host: target }, signal, agent: proxyAgent() })
       .once("connect", ({ statusCode }, socket) => {
         if (statusCode === 200) return resolve(socket);
         socket.destroy();

@@ -2,7 +2,9 @@
 // allocate new memory for every read, and have no `onread` option to avoid that. So this file makes the sockets itself,
 // from Node's private handles: see docs/decisions/0033-v8-flags-and-private-handles.md. In a Node.js version without
 // these handles, its ordinary sockets are used. The same holds for accepted TLS sockets.
+
 import net, { type OnReadOpts, type Socket } from "node:net";
+import { keepAliveMs } from "./outgoing.ts";
 import { privateHandleOf } from "./private-handle.ts";
 
 export interface Accepted {
@@ -48,7 +50,7 @@ function acceptedHandle(handle: TcpHandle): Accepted {
     isGone: () => handle.getpeername({}) !== 0,
     toSocket(onread) {
       handle.setNoDelay(true);
-      handle.setKeepAlive(true, 0);
+      handle.setKeepAlive(true, keepAliveMs / 1000);
       // With a prototype on this object, V8 would create new hidden classes for every socket.
       return new net.Socket(Object.assign(Object.create(null), { handle, pauseOnCreate: true, onread }));
     },

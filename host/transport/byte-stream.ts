@@ -1,10 +1,10 @@
 // A TCP connection as a stream of bytes, for a proxy that connects two peers. Reads and writes at the pace of the slower side, so that no bytes pile up in
 // memory. Passes the bytes on unchanged, whatever their protocol.
 import { once } from "node:events";
-import { createServer, type Server, type Socket, connect as tcpConnect } from "node:net";
-import tls from "node:tls";
+import { createServer, type Server, type Socket } from "node:net";
 import type { TlsMaterial } from "@blumfeld/core/base";
 import { listenOn } from "./listening.ts";
+import { dialTcp, dialTls } from "./outgoing.ts";
 import { dialOptions } from "./tls-context.ts";
 
 export interface Place {
@@ -99,10 +99,7 @@ export async function connectStream(
   timeoutMs: number,
   material: TlsMaterial | null = null,
 ): Promise<ByteStream> {
-  const socket =
-    material === null
-      ? tcpConnect({ host, port, noDelay: true })
-      : tls.connect({ host, port, ...dialOptions(host, material) }).setNoDelay(true);
+  const socket = material === null ? dialTcp({ host, port }) : dialTls({ host, port, ...dialOptions(host, material) });
   try {
     await once(socket, material === null ? "connect" : "secureConnect", { signal: AbortSignal.timeout(timeoutMs) });
   } catch (error) {

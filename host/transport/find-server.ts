@@ -1,6 +1,7 @@
 // Tells whether a server listens at an address, without sending it anything.
-import { connect } from "node:net";
+
 import { parseHostAndPort } from "@blumfeld/core/model/settings";
+import { dialTcp } from "./outgoing.ts";
 
 const connectMsMax = 3_000;
 /** A proxy whose server is gone accepts a connection, and closes it at once. */
@@ -14,7 +15,7 @@ export function findServer(address: string): Promise<string | null> {
   const place = parseHostAndPort(address.trim());
   if (place === null) return Promise.resolve(null);
   return new Promise((resolve) => {
-    const socket = connect({ ...place, timeout: connectMsMax });
+    const socket = dialTcp({ ...place, timeout: connectMsMax });
     let server: string | null = null;
     socket.on("connect", () => {
       server = `${socket.remoteAddress === socket.localAddress ? "localhost" : socket.remoteAddress}:${place.port}`;

@@ -1,7 +1,6 @@
 // Implements the Network interface (core/base/network.ts) with TCP sockets. Owns the memory of all connections (receive-memory.ts). At the end of each turn of
 // the event loop, writes what the connections have queued and releases the turn's memory. Frames and their limits are in tcp-connection.ts.
 import net, { type LookupFunction, type Socket } from "node:net";
-import tls from "node:tls";
 import {
   type Connection,
   type ConnectionHandler,
@@ -11,7 +10,6 @@ import {
   type NetworkListener,
   Roster,
   type Timers,
-  type TlsMaterial,
   type TlsPeer,
 } from "@blumfeld/core/base";
 import { processBudget } from "../process/descriptor-budget.ts";
@@ -21,6 +19,7 @@ import { TimerWheel } from "../process/timer-wheel.ts";
 import { type Accepted, decryptInto, onAccepted } from "./accepted.ts";
 import { FileTurns } from "./file-sender.ts";
 import { listenOn, systemLookup } from "./listening.ts";
+import { dialTcp, dialTls, keepAliveMs } from "./outgoing.ts";
 import { ReceiveMemory } from "./receive-memory.ts";
 import { type ConnectionContext, plainAddress, TcpConnection } from "./tcp-connection.ts";
 import { type TcpLimits, tcpLimitsDefault } from "./tcp-limits.ts";
@@ -73,7 +72,12 @@ export class TcpNetwork implements Network, ConnectionContext {
     const begin = this.beginOf(options, accept);
     const hasImplicitAddress = this.bothLoopbacks && options.host === "127.0.0.1";
     const serverOf = (): net.Server => {
-      const server = net.createServer({ pauseOnConnect: true, noDelay: true, keepAlive: true });
+      const server = net.createServer({
+        pauseOnConnect: true,
+        noDelay: true,
+        keepAlive: true,
+        keepAliveInitialDelay: keepAliveMs,
+      });
       return server.once("listening", () => {
         onAccepted(server, (accepted) => {
           // Otherwise a client could avoid the ACLs and limits for 127.0.0.1 by connecting to ::1.
@@ -155,8 +159,9 @@ export class TcpNetwork implements Network, ConnectionContext {
     return new Promise((resolve, reject) => {
       let connection: TcpConnection | null = null;
       const onread = this.onReadOf(() => connection);
-      const secured = options.tls === undefined ? null : this.dialSecured(options, options.tls, onread);
-      const socket = secured ?? new net.Socket({ onread } as unknown as net.SocketConstructorOpts);
+      const place = { host: options.host, port: options.port, lookup: this.lookup, onread };
+      const secured = options.tls === undefined ? null : dialTls({ ...place, ...dialOptions(place.host, options.tls) });
+      const socket = secured ?? dialTcp(place);
       const refuse = (error: NodeJS.ErrnoException): void => {
         clearTimeout(timeout);
         socket.destroy();
@@ -173,18 +178,7 @@ export class TcpNetwork implements Network, ConnectionContext {
         connection = this.add(socket, options.frames !== "turn", handlerOf, peer);
         resolve(connection);
       });
-      const { lookup } = this;
-      if (secured === null)
-        socket.connect({ host: options.host, port: options.port, lookup, noDelay: true, keepAlive: true });
     });
-  }
-
-  private dialSecured({ host, port }: ConnectOptions, material: TlsMaterial, onread: net.OnReadOpts): tls.TLSSocket {
-    const options = { host, port, onread, lookup: this.lookup, ...dialOptions(host, material) };
-    const socket = tls.connect(options as tls.ConnectionOptions);
-    socket.setNoDelay(true);
-    socket.setKeepAlive(true);
-    return socket;
   }
 
   // --- called by connections -------------------------------------------------------------------

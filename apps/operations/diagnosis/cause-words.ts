@@ -19,7 +19,7 @@ export function reasonOf(cause: Cause): string {
     case "stuck":
       if (cause.isUncommitted === true)
         return `its member has never committed in ${cause.topic}-${cause.partition}, which begins at offset ${cause.offset}`;
-      return `${cause.topic}-${cause.partition} stands still at offset ${cause.offset}`;
+      return `${cause.topic}-${cause.partition} stands still at offset ${cause.offset}${cause.awaitsDatabase ? ", because its worker waits for its database" : ""}`;
     case "transaction":
       return `an open transaction${cause.transactionalId === null ? "" : ` of ${cause.transactionalId}`} holds back ${cause.topic}-${cause.partition}`;
     case "uneven":
@@ -58,6 +58,8 @@ export function adviceOf(group: string, cause: Cause): string {
     case "rebalancing":
       return `look in the members' logs for crashes and max.poll.interval.ms; ${cause.isEager ? "with its eager assignor all members stop each time, which group.protocol=consumer avoids; " : ""}with group.instance.id a restart causes no rebalance`;
     case "stuck": {
+      if (cause.awaitsDatabase)
+        return "check the database that the worker's log names; the worker continues by itself when that answers";
       const { offset, partition, topic } = cause;
       const doubt = cause.still > 1 ? `${cause.still} partitions stand, so it may also just commit rarely; ` : "";
       const harmless =

@@ -27,6 +27,7 @@ export type Cause =
       readonly partitions: number;
       /** The group has never committed there, and `offset` is the partition's first. */
       readonly isUncommitted?: boolean;
+      readonly awaitsDatabase?: boolean;
     } & Place)
   | ({ readonly kind: "transaction"; readonly transactionalId: string | null; readonly sinceMs: number | null } & Place)
   | ({ readonly kind: "uneven"; readonly share: number } & Place)
@@ -48,6 +49,8 @@ export interface PartitionFacts extends Place {
   readonly committed: number;
   /** Whether the group has never committed there. `committed` is then the partition's first offset. */
   readonly isUncommitted?: boolean;
+  /** Whether its worker has noted that it waits for its database. */
+  readonly awaitsDatabase?: boolean | undefined;
   /** Whether it gets far more records than the others, if that is known. */
   readonly isHot?: boolean;
   /** Since when the group's committed offset in this partition has not moved. */
@@ -117,6 +120,7 @@ export function causeOf(facts: GroupFacts, limits = { stillMsMin, rebalancesMin 
       sinceMs,
       ...counts,
       ...(longest.isUncommitted && { isUncommitted: true }),
+      ...(stuck.some(({ awaitsDatabase }) => awaitsDatabase) && { awaitsDatabase: true }),
     };
   }
   const total = lagIn(behind);

@@ -232,6 +232,7 @@ async function verdictOf(admin: Admin, watched: Watched, load: TopicLoad, sample
         behind: lagOf(one),
         committed: one.next?.offset ?? one.offset,
         isUncommitted: !one.isCommitted,
+        awaitsDatabase: one.awaitsDatabase,
         stillSinceMs: stands(one) ? nowMs - sampleMs : nowMs,
         transaction: one === held ? transaction : null,
         isHot: one.topic === load.topic && hot.has(one.partition),

@@ -1,7 +1,7 @@
 // Reads where groups stand in their partitions at one moment, and how old their next records are.
 
 import type { Admin, GroupDescription } from "@blumfeld/client";
-import { isCheckpointCommit } from "@blumfeld/core/model";
+import { hasWaitNote, isCheckpointCommit } from "@blumfeld/core/model";
 import type { Place } from "../groups/offsets.ts";
 import { sumOf } from "./heat.ts";
 import { oldSinkGroups } from "./old-sink-groups.ts";
@@ -13,6 +13,7 @@ export interface Position extends Place {
   readonly offset: number;
   /** False for a partition that is assigned to a member, and in which the group has never committed. */
   readonly isCommitted: boolean;
+  readonly awaitsDatabase?: boolean;
   readonly first: number;
   readonly end: number;
   /** Records that were deleted unread. */
@@ -75,7 +76,7 @@ export async function sampleGroups(
   return found.map(({ error, groupId: group, offsets }) => {
     const positions: Position[] = [];
     const unknown: string[] = [];
-    for (const { offset, partition, topic } of offsets) {
+    for (const { metadata, offset, partition, topic } of offsets) {
       const name = nameOf({ topic, partition });
       const first = firsts.get(name);
       const end = ends.get(name);
@@ -88,6 +89,7 @@ export async function sampleGroups(
           end,
           offset: Math.max(offset, first),
           isCommitted: offset >= 0,
+          ...(hasWaitNote(metadata) && { awaitsDatabase: true }),
           lost: offset < 0 ? 0 : Math.max(0, first - offset),
         });
     }

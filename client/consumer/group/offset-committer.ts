@@ -1,7 +1,7 @@
 // Sends a member's commits, one at a time, and refuses those of partitions that the member has lost. The partitions'
 // OffsetTrackers decide what there is to commit.
 import { OneAtATime, rareBranch } from "@blumfeld/core/base";
-import { topicPartitionKey } from "@blumfeld/core/model";
+import { topicPartitionKey, withWaitNote } from "@blumfeld/core/model";
 import { ErrorCode } from "@blumfeld/core/protocol";
 import { commitChannel } from "../../base/diagnostics.ts";
 import { clientError, errorFromCode, KafkaError } from "../../base/errors.ts";
@@ -118,6 +118,20 @@ export class OffsetCommitter implements MemberLink {
     } catch (error) {
       const fields = { groupId: membership.committer.groupId, error: String(error) };
       cluster.context.logger.warn(fields, "the offsets were not committed");
+    }
+  }
+
+  /** Commits the partition's offset with a note that it waits for a database, so that nobody blames its next record. */
+  async noteWait(waiting: AssignedPartition): Promise<void> {
+    const { cluster, partitions } = this.#context;
+    if (waiting.tracker.ownership !== "owned") return;
+    const offsets = partitions
+      .offsetsOf([waiting], ({ tracker }) => tracker.committable)
+      .map((offset) => ({ ...offset, metadata: withWaitNote(offset.metadata) }));
+    try {
+      await this.commit(offsets, { timeoutMs: automaticCommitMsMax });
+    } catch (error) {
+      cluster.context.logger.debug({ error: String(error) }, "the wait for the database was not noted");
     }
   }
 

@@ -3,7 +3,7 @@
 import { type Config, hostPlace, type Place, pluginSetting, type SettingsOf, tlsOptions } from "@blumfeld/connect";
 import { connectionFailureClass, type FailureClass, withFailureClass } from "@blumfeld/core/base";
 import { high, otherOptions, password } from "@blumfeld/core/settings";
-import { dialOptions } from "@blumfeld/host/transport";
+import { dialOptions, keepAliveMs, outgoingOptions } from "@blumfeld/host/transport";
 import type { ConfirmChannel } from "amqplib";
 import { licenceSettings } from "../base/other-options.ts";
 import { choice, count, text } from "../base/short-settings.ts";
@@ -58,7 +58,9 @@ export async function connect(
     },
     {
       ...(tls && (dialOptions(hostname, tls) as object)),
-      noDelay: true,
+      ...outgoingOptions,
+      keepAlive: true,
+      keepAliveDelay: keepAliveMs,
       timeout: own.get("rabbitmq.connection.timeout.ms"),
     },
   );

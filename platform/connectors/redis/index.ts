@@ -3,7 +3,7 @@
 import { defineSink, hostPlace, pluginSetting, type SinkTask, type SinkTaskContext } from "@blumfeld/connect";
 import { connectionFailureClass, type FailureClass, withFailureClass } from "@blumfeld/core/base";
 import { high, otherOptions, password } from "@blumfeld/core/settings";
-import { dialOptions } from "@blumfeld/host/transport";
+import { dialOptions, keepAliveMs } from "@blumfeld/host/transport";
 import { bytesOf, refuse } from "../base/records.ts";
 import { sameTasks } from "../base/same-tasks.ts";
 import { count, flag, text } from "../base/short-settings.ts";
@@ -74,6 +74,7 @@ async function startTask(context: SinkTaskContext<typeof settings>): Promise<Sin
     password: own.get("redis.password") ?? "",
     commandTimeout: own.get("redis.operation.timeout.ms"),
     connectTimeout: own.get("redis.socket.connect.timeout.ms"),
+    keepAlive: keepAliveMs,
     lazyConnect: true,
     retryStrategy: () => null,
   });

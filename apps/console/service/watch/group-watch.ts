@@ -2,7 +2,7 @@
 // topic.
 
 import type { Admin, ListedGroup } from "@blumfeld/client";
-import { isCheckpointCommit, parseCommitMetadata, type WorkerTopics } from "@blumfeld/core/model";
+import { hasWaitNote, isCheckpointCommit, parseCommitMetadata, type WorkerTopics } from "@blumfeld/core/model";
 import type { PartitionFacts } from "@blumfeld/operations/diagnosis/cause";
 import { WaitingTimes } from "@blumfeld/operations/diagnosis/waiting-times";
 import type { Cause, GroupRow, Place } from "../../contract/index.ts";
@@ -257,7 +257,7 @@ export class GroupWatch {
     let done = 0;
     let lost = 0;
     let written = 0;
-    for (const { offset, partition, topic } of offsets) {
+    for (const { metadata, offset, partition, topic } of offsets) {
       const end = this.#topics.offsets?.endOf(topic, partition);
       if (offset < 0 || end === undefined) continue;
       const first = this.#topics.offsets?.firstOf(topic, partition) ?? 0;
@@ -273,7 +273,15 @@ export class GroupWatch {
       const now = before?.offset === offset ? before : { offset, sinceMs: nowMs };
       still.set(key, now);
       const committed = Math.max(offset, first);
-      behindPlaces.push({ topic, partition, committed, behind: left, stillSinceMs: now.sinceMs, transaction: null });
+      behindPlaces.push({
+        topic,
+        partition,
+        committed,
+        behind: left,
+        stillSinceMs: now.sinceMs,
+        transaction: null,
+        awaitsDatabase: hasWaitNote(metadata),
+      });
     }
     return { listed, offsets, behind, done, lost, written, behindPlaces };
   }

@@ -130,6 +130,8 @@ export interface Dialect extends NameRules {
 export type Purpose = "source" | "sink";
 
 export interface Session {
+  /** Whether `run` may be called again before the last statement has ended, which saves its round trip. */
+  readonly isPipelined?: boolean;
   tables(search: TableSearch): Promise<readonly FoundTable[]>;
   /** Returns the columns of a table; null if there is no such table. `quoted`: the table's name as SQL statements contain it. */
   columns(table: TableName, quoted: string): Promise<readonly Column[] | null>;
@@ -143,6 +145,8 @@ export interface Session {
   run(sql: string, values?: readonly SqlParameter[]): Promise<number>;
   /** Runs a query. Rows are read as they are needed, so that a large table does not have to fit into memory. */
   open(sql: string, values: readonly SqlParameter[]): Promise<Cursor>;
+  /** Like `open` for a small result, if the database needs fewer round trips for that. Every column counts as nullable. */
+  openSmall?(sql: string, values: readonly SqlParameter[]): Promise<Cursor>;
   close(): Promise<void>;
 }
 
@@ -167,6 +171,8 @@ export class DatabaseError extends Error {
   readonly refusal: Refusal;
   /** Whether the statement itself may be what makes the database seem away, so that waiting needs a limit. */
   mayRecur = false;
+  /** Whether the connection was lost during a commit, which may or may not have happened. */
+  isInDoubt = false;
 
   constructor(refusal: Refusal, message: string, cause: unknown) {
     super(message, { cause });

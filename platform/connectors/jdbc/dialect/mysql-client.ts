@@ -1,18 +1,63 @@
 // Connections to MySQL and MariaDB: TLS, the settings of the session, and what the server's errors mean.
+import type { LookupFunction, Socket } from "node:net";
+import { idleTransactionMsMax, silenceMs, timedOut, within } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
+import { dialTcp, sameAddress } from "@blumfeld/host/transport";
 import type { Connection, ConnectionOptions, QueryError } from "mysql2";
 import type { DatabaseUrl } from "../base/url.ts";
 import { isOff, isOn } from "../base/url-parameters.ts";
 import { DatabaseError, isNetworkError, messageOf, type Refusal } from "./dialect.ts";
 import { tlsChoices } from "./shared.ts";
+import { watchSilence, workingSecondsMin } from "./silent-server.ts";
 
 export interface MysqlClient {
   readonly connection: Connection;
   /** The session's time zone as the server or the URL has set it, such as `SYSTEM` or `Europe/Berlin`. */
   readonly serverZone: string;
+  /** Every wait for the server goes through this, so that its silence is noticed. */
+  readonly awaiting: <Result>(answer: Promise<Result>) => Promise<Result>;
 }
 
 /** Connects to the first of the URL's servers that answers, and prepares the session. Throws a DatabaseError. */
 export async function openConnection(url: DatabaseUrl): Promise<MysqlClient> {
+  const { connection, place } = await openFirst(url);
+  const awaiting = watchConnection(connection, { ...url, hosts: [place] });
+  try {
+    return { connection, awaiting, serverZone: await awaiting(prepareSession(connection, url)) };
+  } catch (error) {
+    connection.destroy();
+    throw refused(error, url);
+  }
+}
+
+const socketOf = (connection: Connection): Socket => (connection as unknown as { stream: Socket }).stream;
+
+const workingQuery = `SELECT 1 FROM information_schema.PROCESSLIST WHERE USER = SUBSTRING_INDEX(USER(), '@', 1)
+  AND COMMAND IN ('Query', 'Prepare', 'Execute') AND TIME >= ${workingSecondsMin} LIMIT 1`;
+
+function watchConnection(connection: Connection, url: DatabaseUrl): MysqlClient["awaiting"] {
+  const socket = socketOf(connection);
+  const lookup = sameAddress(socket);
+  let waitCount = 0;
+  watchSilence({
+    socket,
+    isWaiting: () => waitCount > 0,
+    async isAtWork() {
+      const asking = (await openFirst(url, lookup)).connection;
+      const answer = within(systemTimers, silenceMs, query<unknown[]>(asking, workingQuery, url));
+      const rows = await answer.finally(() => asking.destroy());
+      return rows !== timedOut && rows.length > 0;
+    },
+  });
+  return (answer) => {
+    waitCount++;
+    // The socket's timer may have run out while nobody was waiting.
+    socket.setTimeout(silenceMs);
+    return answer.finally(() => waitCount--);
+  };
+}
+
+async function openFirst(url: DatabaseUrl, lookup?: LookupFunction) {
   const driver = await import("mysql2");
   const { createConnection } = driver.default ?? driver;
   let failure: DatabaseError | undefined;
@@ -21,14 +66,24 @@ export async function openConnection(url: DatabaseUrl): Promise<MysqlClient> {
       // The driver ignores `checkServerIdentity`, and compares the host's name only with `verifyIdentity`.
       const verifyIdentity = tls !== false && tls.rejectUnauthorized !== false && tls.checkServerIdentity === undefined;
       const ssl = tls === false ? {} : { ssl: { ...tls, ...tlsVersionsOf(url), verifyIdentity } };
-      const connection = createConnection({ ...connectionOptions(url), ...ssl, host, port } as ConnectionOptions);
+      const stream = () => dialTcp({ host, port, lookup });
+      const connection = createConnection({
+        ...connectionOptions(url),
+        ...ssl,
+        host,
+        port,
+        stream,
+      } as ConnectionOptions);
       // For an IP address the driver names no host, and Node.js would compare the certificate with "localhost".
-      if (verifyIdentity) Object.assign((connection as unknown as { stream: object }).stream, { _host: host });
+      if (verifyIdentity) Object.assign(socketOf(connection), { _host: host });
       // When a connection is lost, the driver emits `error` and also rejects the running call (or the next one, if none
       // is running). Without a listener for `error`, Node.js would end the process.
       connection.on("error", () => {});
       try {
-        return { connection, serverZone: await prepareSession(connection, url) };
+        await new Promise<void>((resolve, reject) =>
+          connection.connect((error) => (error ? reject(error) : resolve())),
+        );
+        return { connection, place: { host, port } };
       } catch (error) {
         failure = refused(error, url);
         connection.destroy();
@@ -52,6 +107,8 @@ const neededVariables = new Map([
   ["autocommit", "ON"],
   ["completion_type", "NO_CHAIN"],
 ]);
+/** Only MariaDB has it. It releases the locks of a sink whose machine has vanished. */
+const idleVariable = "idle_write_transaction_timeout";
 /** The SQL modes that change values on their way in or out. */
 const harmfulModes = new Set(["", "EMPTY_STRING_IS_NULL", "PAD_CHAR_TO_FULL_LENGTH"]);
 
@@ -59,7 +116,9 @@ const harmfulModes = new Set(["", "EMPTY_STRING_IS_NULL", "PAD_CHAR_TO_FULL_LENG
 async function prepareSession(connection: Connection, url: DatabaseUrl): Promise<string> {
   const own = url.parameters.get("sessionVariables") ?? "";
   if (own !== "") await query(connection, `SET ${own.replace(/('[^']*'|"[^"]*")|;/g, (_, text) => text ?? ",")}`, url);
-  const names = [...neededVariables.keys(), "sql_mode", "time_zone"].map((name) => `'${name}'`).join(", ");
+  const names = [...neededVariables.keys(), "sql_mode", "time_zone", idleVariable]
+    .map((name) => `'${name}'`)
+    .join(", ");
   const show = `SHOW SESSION VARIABLES WHERE Variable_name IN (${names})`;
   // A limit on results would also cut off the answer to SHOW.
   await query(connection, "SET NAMES utf8mb4, sql_select_limit = 18446744073709551615", url);
@@ -71,6 +130,7 @@ async function prepareSession(connection: Connection, url: DatabaseUrl): Promise
   const changes = [...neededVariables]
     .filter(([name, value]) => (found.get(name) ?? value) !== value)
     .map(([name, value]) => `${name} = ${value}`);
+  if (found.get(idleVariable) === "0") changes.push(`${idleVariable} = ${idleTransactionMsMax / 1000}`);
   await query(connection, `SET ${[`sql_mode = '${[...modes].join(",")}'`, ...changes].join(", ")}`, url);
   return found.get("time_zone") ?? "+00:00";
 }

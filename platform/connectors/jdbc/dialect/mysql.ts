@@ -22,7 +22,7 @@ import {
   type TableFacts,
   type TableSearch,
 } from "./dialect.ts";
-import { openConnection, query, refused } from "./mysql-client.ts";
+import { type MysqlClient, openConnection, query, refused } from "./mysql-client.ts";
 import { logicalName } from "./shared.ts";
 
 export function mysql(url: DatabaseUrl): Dialect {
@@ -57,8 +57,8 @@ export function mysql(url: DatabaseUrl): Dialect {
       `ALTER TABLE ${table} ${definitions.map((definition) => `ADD COLUMN ${definition}`).join(", ")}`,
     ],
     async connect(purpose) {
-      const { connection, serverZone } = await openConnection(url);
-      return new MysqlSession(connection, url, purpose === undefined ? "+00:00" : serverZone);
+      const client = await openConnection(url);
+      return new MysqlSession(client, url, purpose === undefined ? "+00:00" : client.serverZone);
     },
   };
 }
@@ -221,20 +221,22 @@ const charactersBeyondNames = /[\u{10000}-\u{10ffff}]/u;
 
 class MysqlSession implements Session {
   readonly #connection: Connection;
+  readonly #awaiting: MysqlClient["awaiting"];
   readonly #url: DatabaseUrl;
   readonly #serverZone: string;
   #zone: TimeZone = utc;
   /** The quarter of an hour in which `#zone` was set. Time zones change their offsets only between quarters. */
   #quarter = Number.NaN;
 
-  constructor(connection: Connection, url: DatabaseUrl, serverZone: string) {
+  constructor({ awaiting, connection }: MysqlClient, url: DatabaseUrl, serverZone: string) {
     this.#connection = connection;
+    this.#awaiting = awaiting;
     this.#url = url;
     this.#serverZone = serverZone;
   }
 
   #execute<Result>(sql: string, values: SqlValue[]): Promise<Result> {
-    return new Promise((resolve, reject) => {
+    const answer = new Promise<Result>((resolve, reject) => {
       this.#connection.execute(sql, values, (error: QueryError | null, result: unknown) => {
         if (error === null || error === undefined) return resolve(result as Result);
         if (error.errno !== severalRows || !sql.includes(failure)) return reject(refused(error, this.#url));
@@ -242,6 +244,7 @@ class MysqlSession implements Session {
         reject(new DatabaseError("data", message, error));
       });
     });
+    return this.#awaiting(answer);
   }
 
   /**
@@ -257,7 +260,7 @@ class MysqlSession implements Session {
       // MariaDB takes no offset beyond 13 hours.
       const offsetMs = Math.abs(minutes) <= 13 * 60 ? minutes * 60_000 : 0;
       const offset = offsetText(offsetMs, "xxx");
-      await query(this.#connection, `SET time_zone = '${offset}'`, this.#url);
+      await this.#awaiting(query(this.#connection, `SET time_zone = '${offset}'`, this.#url));
       this.#zone = timeZone(offset)!;
       this.#quarter = quarter;
     }
@@ -325,7 +328,7 @@ class MysqlSession implements Session {
     // Statements without parameters are sent as text: not every version of MySQL and MariaDB can prepare those that
     // begin or end a transaction. In MariaDB's SQL mode ORACLE, BEGIN starts a block of statements.
     const text = sql === "BEGIN" ? "START TRANSACTION" : sql;
-    return (await query<ResultSetHeader>(this.#connection, text, this.#url)).affectedRows ?? 0;
+    return (await this.#awaiting(query<ResultSetHeader>(this.#connection, text, this.#url))).affectedRows ?? 0;
   }
 
   async open(sql: string, given: readonly SqlParameter[]): Promise<Cursor> {
@@ -344,7 +347,8 @@ class MysqlSession implements Session {
       );
       stream.on("error", reject);
     });
-    return opened.catch((error: unknown) => Promise.reject(refused(error, this.#url)));
+    const cursor = await this.#awaiting(opened).catch((error: unknown) => Promise.reject(refused(error, this.#url)));
+    return { columns: cursor.columns, next: (max) => this.#awaiting(cursor.next(max)), close: () => cursor.close() };
   }
 
   async close(): Promise<void> {

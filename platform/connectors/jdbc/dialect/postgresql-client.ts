@@ -1,12 +1,17 @@
 // Connections to PostgreSQL, for all connectors that use it.
+
 import { createPrivateKey } from "node:crypto";
 import { readFileSync } from "node:fs";
+import type { LookupFunction, Socket } from "node:net";
 import type { ConnectionOptions } from "node:tls";
+import { silenceMs } from "@blumfeld/core/base";
+import { sameAddress, socketToDial } from "@blumfeld/host/transport";
 import type { Client, ClientConfig } from "pg";
 import type { DatabaseUrl } from "../base/url.ts";
 import { isOn } from "../base/url-parameters.ts";
 import { DatabaseError, isNetworkError, messageOf, type Refusal } from "./dialect.ts";
 import { tlsChoices } from "./shared.ts";
+import { watchSilence, workingSecondsMin } from "./silent-server.ts";
 
 export interface ClientChoices {
   /** Further options for the PostgreSQL driver. */
@@ -40,18 +45,24 @@ export async function openClient(url: DatabaseUrl, choices: ClientChoices = {}):
   throw refused(failure, url);
 }
 
-async function openFirst(url: DatabaseUrl, { options, tls }: ClientChoices): Promise<Client> {
+/** `lookup` is set for the connection that only asks about another one. */
+async function openFirst(url: DatabaseUrl, choices: ClientChoices, lookup?: LookupFunction): Promise<Client> {
+  const { options, tls } = choices;
   const { default: pg } = await import("pg");
   let failure: unknown;
   for (const { host, port } of url.hosts)
     for (const ssl of tlsChoices(tlsModeOf(url), url.parameters.get("sslrootcert"))) {
       const secured = ssl === false ? ssl : { ...ssl, ...clientCertificate(url), ...tls };
-      const client = new pg.Client({ ...clientOptions(url), ...options, ssl: secured, host, port });
+      const stream = () => socketToDial(lookup);
+      const client = new pg.Client({ ...clientOptions(url), ...options, ssl: secured, host, port, stream });
       // When a connection is lost, the driver emits `error` and also rejects the running call (or the next one, if none is running). Without a listener for
       // `error`, Node.js would end the process.
       client.on("error", () => {});
       try {
         await client.connect();
+        // A stream of changes has heartbeats instead.
+        if (lookup === undefined && options?.replication === undefined)
+          watchClient(client, { ...url, hosts: [{ host, port }] }, choices);
         return client;
       } catch (error) {
         failure = error;
@@ -60,6 +71,30 @@ async function openFirst(url: DatabaseUrl, { options, tls }: ClientChoices): Pro
       }
     }
   throw refused(failure, url);
+}
+
+/** `disabled` is the state of every session if the server does not track them. */
+const workingQuery = `SELECT FROM pg_stat_activity WHERE usename = session_user AND backend_type = 'client backend'
+  AND pid <> pg_backend_pid() AND (state = 'disabled' OR (state = 'active' AND wait_event IS DISTINCT FROM 'ClientRead'
+  AND query_start < clock_timestamp() - interval '${workingSecondsMin} s')) LIMIT 1`;
+
+function watchClient(client: Client, url: DatabaseUrl, { tls }: ClientChoices): void {
+  const socket = client.connection.stream as Socket;
+  // The kernel reports the end of a server on this machine.
+  if (socket.remoteAddress === undefined) return;
+  const lookup = sameAddress(socket);
+  watchSilence({
+    socket,
+    isWaiting: () => (client as Client & { readonly readyForQuery?: boolean }).readyForQuery === false,
+    async isAtWork() {
+      const asking = await openFirst(url, { options: { query_timeout: silenceMs }, ...(tls && { tls }) }, lookup);
+      try {
+        return (await asking.query(workingQuery)).rowCount !== 0;
+      } finally {
+        asking.end().catch(() => {});
+      }
+    },
+  });
 }
 
 function tlsModeOf({ parameters }: DatabaseUrl): string {
@@ -110,9 +145,6 @@ function clientOptions({ database, parameters }: DatabaseUrl): ClientConfig {
     application_name: parameters.get("ApplicationName") ?? "blumfeld",
     connectionTimeoutMillis: seconds * 1000,
     query_timeout: Number(parameters.get("socketTimeout") ?? 0) * 1000,
-    // Without keep-alive, a query would wait forever for a server that has vanished without closing the connection.
-    keepAlive: true,
-    keepAliveInitialDelayMillis: 10_000,
     options: options.filter((option) => option !== undefined).join(" "),
     // Every value stays the text that PostgreSQL sends: the driver must not convert it to a JavaScript type.
     types: { getTypeParser: () => (text: string | Buffer) => text } as unknown as NonNullable<ClientConfig["types"]>,

@@ -1,5 +1,6 @@
 // The SQL dialect of PostgreSQL. Values are sent and received as text, which PostgreSQL itself converts to and from the column's type, so nothing is rounded.
 import type { Schema } from "@blumfeld/connect";
+import { idleTransactionMsMax } from "@blumfeld/core/base";
 import { utc } from "@blumfeld/core/java";
 import type { Client, FieldDef } from "pg";
 import { bitCountOf, type MeaningKind, meaningOf } from "../../base/meanings.ts";
@@ -151,11 +152,16 @@ const sessionSettings = [
 const plainMoney =
   "SELECT scale(1::money::numeric) AS digits, CASE scale(1::money::numeric) WHEN 2 THEN set_config('lc_monetary', 'C', false) END";
 
+/** Otherwise the locks of a sink whose machine has vanished would block its successor for two hours. */
+const limitIdleTransactions = `SELECT set_config(name, '${idleTransactionMsMax}', false) FROM pg_settings
+  WHERE name = 'idle_in_transaction_session_timeout' AND setting = '0';`;
+
 async function connect(url: DatabaseUrl, purpose: Purpose | undefined): Promise<Session> {
-  const client = await openClient(url);
+  const client = await openClient(url, { options: { pipeline: purpose === "sink" } });
   try {
     const keepsZone = purpose === "sink" || /timezone/i.test(url.parameters.get("options") ?? "");
-    await client.query(`${sessionSettings.join(" ")}${keepsZone ? "" : " SET TimeZone = 'UTC'"}`);
+    const more = [keepsZone ? "" : "SET TimeZone = 'UTC';", purpose === "sink" ? limitIdleTransactions : ""];
+    await client.query([...sessionSettings, ...more].join(" "));
     const money = await client.query<{ digits: string }>(plainMoney);
     return new PostgresqlSession(client, url, Number(money.rows[0]?.digits));
   } catch (error) {
@@ -214,12 +220,16 @@ class PostgresqlSession implements Session {
   readonly #client: Client;
   readonly #url: DatabaseUrl;
   /** The number of digits after the point in values of the type `money`. */
-  readonly moneyDigits: number;
+  readonly #moneyDigits: number;
 
   constructor(client: Client, url: DatabaseUrl, moneyDigits: number) {
-    this.moneyDigits = moneyDigits;
+    this.#moneyDigits = moneyDigits;
     this.#client = client;
     this.#url = url;
+  }
+
+  get isPipelined(): boolean {
+    return this.#client.pipeline;
   }
 
   async tables(search: TableSearch): Promise<FoundTable[]> {
@@ -275,39 +285,41 @@ class PostgresqlSession implements Session {
     try {
       await this.#query(`DECLARE records NO SCROLL CURSOR FOR ${sql}`, values);
       const { fields } = await this.#query("FETCH 0 FROM records");
-      return new PostgresqlCursor(this, await this.#columnsOf(fields));
+      const columns = columnsOf(fields, await this.#requiredPlaces(fields));
+      const fetch = async (max: number) => (await this.#rows(`FETCH ${Math.trunc(max)} FROM records`)).rows;
+      return {
+        columns,
+        next: async (max) => converted(await fetch(max), columns, this.#moneyDigits),
+        close: async () => void (await this.#query("ROLLBACK")),
+      };
     } catch (error) {
       await this.#query("ROLLBACK").catch(() => {});
       throw error;
     }
   }
 
-  /**
-   * Describes the columns of a result. The result says from which column of which table each one comes, and PostgreSQL's catalog knows whether that column may
-   * be null.
-   */
-  async #columnsOf(fields: readonly FieldDef[]): Promise<Column[]> {
-    const places = fields.map(({ columnID, tableID }) => `${tableID}:${columnID}`);
+  async openSmall(sql: string, values: readonly SqlParameter[]): Promise<Cursor> {
+    const { fields, rows } = await this.#rows(sql, values);
+    const columns = columnsOf(fields, new Set());
+    return {
+      columns,
+      next: async (max) => converted(rows.splice(0, max), columns, this.#moneyDigits),
+      close: async () => {},
+    };
+  }
+
+  /** A result says from which column of which table each of its columns comes, and the catalog knows whether that may be null. */
+  async #requiredPlaces(fields: readonly FieldDef[]): Promise<Set<string>> {
     const { rows } = await this.#query<{ place: string }>(
       "SELECT attrelid || ':' || attnum AS place FROM pg_attribute WHERE attnotnull AND attrelid = ANY ($1::oid[])",
       [`{${[...new Set(fields.map(({ tableID }) => tableID))].join(",")}}`],
     );
-    const required = new Set(rows.map(({ place }) => place));
-    return fields.map(({ dataTypeID, dataTypeModifier, name }, index) => ({
-      name,
-      ...typeFacts(dataTypeID, dataTypeModifier),
-      typeName: dataTypeID === moneyType ? "money" : dataTypeID === byteaType ? "bytea" : `type ${dataTypeID}`,
-      isNullable: !required.has(places[index]!),
-      isKey: false,
-      isGenerated: false,
-    }));
+    return new Set(rows.map(({ place }) => place));
   }
 
-  async fetch(max: number): Promise<SqlValue[][]> {
-    const text = `FETCH ${Math.trunc(max)} FROM records`;
+  async #rows(text: string, values: readonly SqlParameter[] = []) {
     try {
-      const { rows } = await this.#client.query<SqlValue[]>({ text, rowMode: "array" });
-      return rows;
+      return await this.#client.query<SqlValue[]>({ text, values: values.map(parameterOf), rowMode: "array" });
     } catch (error) {
       throw refused(error, this.#url);
     }
@@ -331,31 +343,25 @@ function parameterOf(value: SqlParameter): string | Buffer | null {
   return value === null || Buffer.isBuffer(value) ? value : instantText(value, utc, true);
 }
 
-class PostgresqlCursor implements Cursor {
-  readonly #session: PostgresqlSession;
-  readonly columns: readonly Column[];
+const columnsOf = (fields: readonly FieldDef[], requiredPlaces: ReadonlySet<string>): Column[] =>
+  fields.map(({ columnID, dataTypeID, dataTypeModifier, name, tableID }) => ({
+    name,
+    ...typeFacts(dataTypeID, dataTypeModifier),
+    typeName: dataTypeID === moneyType ? "money" : dataTypeID === byteaType ? "bytea" : `type ${dataTypeID}`,
+    isNullable: !requiredPlaces.has(`${tableID}:${columnID}`),
+    isKey: false,
+    isGenerated: false,
+  }));
 
-  constructor(session: PostgresqlSession, columns: readonly Column[]) {
-    this.#session = session;
-    this.columns = columns;
+function converted(rows: SqlValue[][], columns: readonly Column[], moneyDigits: number): SqlValue[][] {
+  for (const [index, { kind, typeName }] of columns.entries()) {
+    if (kind === "bytes") for (const row of rows) row[index] = bytesOf(row[index] as string | null);
+    else if (typeName === "money")
+      for (const row of rows) row[index] = amountOf(row[index] as string | null, moneyDigits);
+    else if (kind === "timestamp" || kind === "date")
+      for (const row of rows) if (/^-?infinity$/.test(String(row[index]))) row[index] = endOfTime(row[index] as string);
   }
-
-  async next(max: number): Promise<SqlValue[][]> {
-    const rows = await this.#session.fetch(max);
-    for (const [index, { kind, typeName }] of this.columns.entries()) {
-      if (kind === "bytes") for (const row of rows) row[index] = bytesOf(row[index] as string | null);
-      else if (typeName === "money")
-        for (const row of rows) row[index] = amountOf(row[index] as string | null, this.#session.moneyDigits);
-      else if (kind === "timestamp" || kind === "date")
-        for (const row of rows)
-          if (/^-?infinity$/.test(String(row[index]))) row[index] = endOfTime(row[index] as string);
-    }
-    return rows;
-  }
-
-  async close(): Promise<void> {
-    await this.#session.run("ROLLBACK");
-  }
+  return rows;
 }
 
 function bytesOf(text: string | null): Buffer | null {

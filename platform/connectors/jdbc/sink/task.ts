@@ -8,7 +8,7 @@ import {
   type SinkTaskContext,
   type TopicPartition,
 } from "@blumfeld/connect";
-import { isUnavailable, sleep, withFailureClass } from "@blumfeld/core/base";
+import { counted, isUnavailable, sleep, withFailureClass } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
 import type { CopyContext } from "../../base/copy-watch.ts";
 import { DatabaseError, type Session } from "../dialect/dialect.ts";
@@ -80,8 +80,20 @@ export class JdbcSinkTask implements SinkTask {
     } catch (error) {
       await this.#disconnect();
       if (!(error instanceof DatabaseError) || !isUnavailable(error)) throw error;
+      if (error.isInDoubt) await this.#noteDoubt(records.length, error);
       await this.#waitFor(error);
     }
+  }
+
+  /** The records are written again, because losing them would be worse. */
+  async #noteDoubt(count: number, { message }: DatabaseError): Promise<void> {
+    const { config, notices } = this.#context;
+    if (this.#plan.mode !== "insert" || config["blumfeld.exactly.once"]?.trim().toLowerCase() === "false") return;
+    await notices?.raise({
+      subject: "repeats",
+      kind: "doubtful",
+      text: `Records may be repeated: the connection was lost during the commit of ${counted(count, "record")}, which the sink writes again (${message}). Let the sink upsert by a key if it can, or set blumfeld.exactly.once=false to accept repeats.`,
+    });
   }
 
   /**

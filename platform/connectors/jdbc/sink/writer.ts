@@ -1,6 +1,7 @@
-// Writes records in one transaction: if it fails, none of them is written. If the database refuses the data of a batch, the records are written one by one
-// instead. This shows which records are refused, and the others are still written.
+// Writes records in one transaction: if it fails, none of them is written. If the database refuses the data of a batch, the batch is halved again and
+// again. This shows which records are refused, and the others are still written.
 import type { SinkRecord } from "@blumfeld/connect";
+import { sideBySide } from "@blumfeld/core/base";
 import type { TimeZone } from "@blumfeld/core/java";
 import { unlessFullHarms } from "../../base/full-identity.ts";
 import { plainTable } from "../base/table-name.ts";
@@ -44,6 +45,10 @@ interface Prepared extends ReadyRow {
   readonly table: KnownTable;
 }
 
+const nextSavepoint = ["RELEASE SAVEPOINT", "SAVEPOINT"].map((verb) => ({ sql: `${verb} some_records`, values: [] }));
+/** How many statements are under way at once if the database allows that. */
+const pipelinedMax = 500;
+
 export class Writer {
   readonly #options: WriterOptions;
   #lock: (() => Promise<void>) | null = null;
@@ -74,12 +79,12 @@ export class Writer {
     } catch (error) {
       if (!(error instanceof DatabaseError) || error.refusal !== "data") throw error;
       try {
-        await this.#runSingly(session, rows, refused, false);
+        await this.#runInParts(session, rows, refused, false);
       } catch (late) {
         // A deferred constraint has refused the records as a whole. Checking it after each record shows which it is.
         const isDeferred = late instanceof DatabaseError && late.refusal === "data";
         if (!isDeferred || this.#options.dialect.checkDeferred === null) throw late;
-        await this.#runSingly(session, rows, refused, true);
+        await this.#runInParts(session, rows, refused, true);
       }
     }
   }
@@ -154,8 +159,8 @@ export class Writer {
       const keys = (run.find(({ isDelete }) => !isDelete) ?? run[0]!).keys.map(({ column }) => column);
       const isPrimary =
         keys.every(({ isKey }) => isKey) && keys.length === table.columns.filter(({ isKey }) => isKey).length;
-      const isMergeable =
-        isFree && isPrimary && table.facts.uniqueCount === 1 && keys.every((key) => isExactKey(key, dialect));
+      // Another unique index may refuse rows that it would take in their order. Halving the batch then restores that order.
+      const isMergeable = isFree && isPrimary && keys.every((key) => isExactKey(key, dialect));
       const isOrdered = !isMergeable || run.some((row) => row.keys.length !== keys.length);
       const checksKey = isPrimary || table.facts.uniqueCount > 1;
       return statementsFor(table.quoted, run, { mode, dialect, batchSize, isOrdered, checksKey });
@@ -165,14 +170,15 @@ export class Writer {
   async #run(session: Session, statements: readonly Statement[], refused: readonly Refused[]): Promise<void> {
     if (statements.length + refused.length === 0) return;
     // A single statement is a transaction even without BEGIN and COMMIT. Leaving these out saves two of three round trips.
-    if (statements.length === 1 && refused.length === 0 && this.#lock === null) {
+    // But if its connection is lost, nobody knows whether it has happened, so it must be one that can be repeated.
+    if (statements.length === 1 && refused.length === 0 && this.#lock === null && this.#options.mode !== "insert") {
       await runAll(session, statements);
       return;
     }
     await this.#transaction(session, refused, () => runAll(session, statements));
   }
 
-  async #runSingly(
+  async #runInParts(
     session: Session,
     rows: readonly Prepared[],
     earlier: readonly Refused[],
@@ -181,18 +187,24 @@ export class Writer {
     const refused = [...earlier];
     await this.#transaction(session, refused, async () => {
       if (checksEach) await session.run(this.#options.dialect.checkDeferred!);
-      for (const row of rows) {
-        await session.run("SAVEPOINT one_record");
-        try {
-          await runAll(session, this.#statements([row]));
-          await session.run("RELEASE SAVEPOINT one_record");
-        } catch (error) {
-          if (!(error instanceof DatabaseError) || error.refusal !== "data") throw error;
-          await session.run("ROLLBACK TO SAVEPOINT one_record");
-          refused.push({ record: row.record, error });
-        }
-      }
+      await session.run("SAVEPOINT some_records");
+      await this.#runHalves(session, rows, refused);
     });
+  }
+
+  /** Writes rows that are refused as a whole. The savepoint is just before them. */
+  async #runHalves(session: Session, rows: readonly Prepared[], refused: Refused[]): Promise<void> {
+    const middle = Math.ceil(rows.length / 2);
+    for (const half of [rows.slice(0, middle), rows.slice(middle)].filter(({ length }) => length > 0))
+      try {
+        await runAll(session, this.#statements(half));
+        await runAll(session, nextSavepoint);
+      } catch (error) {
+        if (!(error instanceof DatabaseError) || error.refusal !== "data") throw error;
+        await session.run("ROLLBACK TO SAVEPOINT some_records");
+        if (half.length === 1) refused.push({ record: half[0]!.record, error });
+        else await this.#runHalves(session, half, refused);
+      }
   }
 
   /**
@@ -215,7 +227,11 @@ export async function inTransaction(session: Session, work: () => Promise<void>)
   await session.run("BEGIN");
   try {
     await work();
-    await session.run("COMMIT");
+    await session.run("COMMIT").catch((error: unknown) => {
+      // A server that reports a conflict has rolled the transaction back.
+      if (error instanceof DatabaseError) error.isInDoubt = error.refusal === "away" && !isConflict(error);
+      throw error;
+    });
   } catch (error) {
     await session.run("ROLLBACK").catch(() => {
       // ROLLBACK fails only if the connection is lost, and then the database ends the transaction itself. The first
@@ -225,19 +241,23 @@ export async function inTransaction(session: Session, work: () => Promise<void>)
   }
 }
 
+function isConflict({ cause }: DatabaseError): boolean {
+  const { code, sqlState = code } = Object(cause) as { readonly code?: unknown; readonly sqlState?: unknown };
+  return /^(40|SQLITE_)/.test(String(sqlState));
+}
+
 /** Whether the database takes two values of this column for the same only if they are written in the same way. */
 function isExactKey({ kind, typeName }: Column, { name }: Dialect): boolean {
   return kind.startsWith("int") || (name === "PostgreSQL" && /^(text|character varying|uuid)\b(?!\[)/.test(typeName));
 }
 
 async function runAll(session: Session, statements: readonly Statement[]): Promise<void> {
-  for (const { needsRow, sql, values } of statements)
-    if ((await session.run(sql, values)) === 0 && needsRow === true)
-      throw new DatabaseError(
-        "data",
-        unavailable(null, "the table has no row with this key that could keep it").message,
-        null,
-      );
+  const run = async ({ needsRow, sql, values }: Statement): Promise<void> => {
+    if ((await session.run(sql, values)) > 0 || needsRow !== true) return;
+    const { message } = unavailable(null, "the table has no row with this key that could keep it");
+    throw new DatabaseError("data", message, null);
+  };
+  await sideBySide(statements, run, { countMax: session.isPipelined === true ? pipelinedMax : 1 });
 }
 
 function unavailable(field: string | null, reason: string): RecordRefused {

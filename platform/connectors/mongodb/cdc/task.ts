@@ -2,6 +2,7 @@
 
 import type { Position, SourceTask, SourceTaskContext } from "@blumfeld/connect";
 import { assert } from "@blumfeld/core/base";
+import { outgoingOptions } from "@blumfeld/host/transport";
 import { MongoClient } from "mongodb";
 import { startChangeTask } from "../../cdc/task/change-task.ts";
 import { isEarlierToken } from "../base/history-check.ts";
@@ -21,6 +22,7 @@ export function clientOf({ config, settings }: Pick<Context, "config" | "setting
   const [, uri] = cdcUri(config);
   const username = settings.get("mongodb.user");
   const defaults = {
+    ...outgoingOptions,
     connectTimeoutMS: settings.get("mongodb.connect.timeout.ms"),
     socketTimeoutMS: settings.get("mongodb.socket.timeout.ms"),
     serverSelectionTimeoutMS: settings.get("mongodb.server.selection.timeout.ms"),

@@ -2,6 +2,7 @@
 
 import { RetriableError, type SinkRecord, type SinkTask, type SinkTaskContext } from "@blumfeld/connect";
 import { mebibyte, RecentMap } from "@blumfeld/core/base";
+import { outgoingOptions } from "@blumfeld/host/transport";
 import { BSON, MongoClient, MongoServerError } from "mongodb";
 import { refuse } from "../../base/records.ts";
 import type { Doc } from "../base/documents.ts";
@@ -44,7 +45,7 @@ export class MongoSinkTask implements SinkTask {
 
   constructor(context: SinkTaskContext<typeof sinkSettings>) {
     this.#context = context;
-    this.#client = new MongoClient((context.config["connection.uri"] ?? defaultUri).trim());
+    this.#client = new MongoClient((context.config["connection.uri"] ?? defaultUri).trim(), outgoingOptions);
   }
 
   /**

@@ -1,4 +1,5 @@
 // The task of MongoDB's own source connector, whose records are change events as the server sends them.
+
 import { isDeepStrictEqual } from "node:util";
 import {
   javaRegExp,
@@ -11,6 +12,7 @@ import {
 } from "@blumfeld/connect";
 import { registeredData } from "@blumfeld/connect/registered-data";
 import { assert } from "@blumfeld/core/base";
+import { outgoingOptions } from "@blumfeld/host/transport";
 import { MongoClient } from "mongodb";
 import { ChangeStreamFollower, type FollowPlan } from "../base/change-stream-follower.ts";
 import { documentOf, pipelineOf } from "../base/documents.ts";
@@ -199,5 +201,5 @@ export async function startSourceTask(context: Context): Promise<SourceTask> {
       records(event, next === null ? offsetOf(token) : { ...offsetOf(token), copy: "true" }),
     changed: (event, token) => records(event, offsetOf(token)),
   };
-  return new ChangeStreamFollower(new MongoClient(uri), plan, logger);
+  return new ChangeStreamFollower(new MongoClient(uri, outgoingOptions), plan, logger);
 }

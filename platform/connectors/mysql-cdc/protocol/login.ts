@@ -1,7 +1,9 @@
 // Connects to a server and logs in. The driver `mysql2` does this, because it knows all ways to log in, and TLS. Afterwards the connector uses the driver's
 // socket itself: the driver's streams do not wait for a slow reader.
+
 import type { Duplex } from "node:stream";
 import type { SecureContextOptions } from "node:tls";
+import { dialTcp } from "@blumfeld/host/transport";
 import type { Connection, ConnectionOptions } from "mysql2";
 import { isNetworkError } from "../../jdbc/dialect/dialect.ts";
 import { ServerConnection } from "./connection.ts";
@@ -65,7 +67,7 @@ async function connect(login: Login, isTls: boolean): Promise<ServerConnection> 
     allowPublicKeyRetrieval: login.isServerKeyTrusted,
     charset: "utf8mb4",
     flags: unwantedFlags,
-    enableKeepAlive: true,
+    stream: () => dialTcp({ host: login.host, port: login.port }),
     authPlugins: { client_ed25519: ed25519Login(login.password) },
     ...(isTls ? { ssl } : {}),
   } as ConnectionOptions);

@@ -1,16 +1,17 @@
 // Finds the rows of a database's table that have certain values, for a lookup join.
 
-import { quoteName, type Session, type SqlValue } from "@blumfeld/connectors/jdbc";
+import type { Session, SqlValue } from "@blumfeld/connectors/jdbc";
 import { OneAtATime, sleep } from "@blumfeld/core/base";
 import { utc as utcZone } from "@blumfeld/core/java";
 import { SqlError } from "../../errors.ts";
 import { keyOfRow, keyOfValue, type RowKey } from "../../operators/index.ts";
-import { type SqlType, stringType } from "../../types/index.ts";
+import type { SqlType } from "../../types/index.ts";
 import { printerOf } from "../../values/print.ts";
 import type { Row, Value } from "../../values/value.ts";
 import type { ConnectedTable, ConnectorHost, LookUp } from "../connector.ts";
 import type { JdbcTable } from "./jdbc-options.ts";
-import { rowsOf, selectOf } from "./jdbc-reader.ts";
+import { rowsOf } from "./jdbc-reader.ts";
+import { batchKeysMax, LookUpQuery } from "./look-up-query.ts";
 
 /** Makes the function that converts an SQL value for a comparison in the database's query (`WHERE column = ?`). */
 function parameterOf(type: SqlType): (value: Value) => SqlValue {
@@ -26,42 +27,16 @@ interface CachedRows {
   usedMs: number;
 }
 
-interface Query {
-  readonly sql: string;
-  readonly columns: readonly { readonly name: string; readonly type: SqlType }[];
-}
+type Key = readonly unknown[];
+type Found = ReadonlyMap<RowKey, readonly Row[]>;
 
-/** Integer keys that wait for their turn together. `found` has the rows of each, or is null if they must be looked up one by one. */
+/** Keys that wait for their turn together. */
 interface Batch {
-  readonly keys: Set<number>;
-  readonly found: Promise<ReadonlyMap<number, readonly Row[]> | null>;
+  readonly keys: Map<RowKey, Key>;
+  readonly found: Promise<Found>;
 }
 
 const retryMs = 1000;
-/** A batch's query always has this many parameters, so that the database has to prepare only one statement. */
-const batchKeysMax = 32;
-const integerKinds = ["TINYINT", "SMALLINT", "INT", "BIGINT"];
-
-/** The query for a batch. Its rows end with their key, as the database's own text. Null: the key is not one integer. */
-function batchQueryOf(
-  table: ConnectedTable,
-  key: readonly number[],
-  columns: readonly number[],
-  options: JdbcTable,
-): Query | null {
-  const keyColumn = key.length === 1 ? table.columns[key[0]!]! : null;
-  if (keyColumn === null || !integerKinds.includes(keyColumn.type.kind)) return null;
-  const { dialect } = options;
-  const parameters = Array.from({ length: batchKeysMax }, (_, at) => dialect.parameter(at));
-  const select = selectOf(table, [...columns, ...key], options);
-  return {
-    sql: `${select} WHERE ${quoteName(keyColumn.name, dialect)} IN (${parameters.join(", ")})`,
-    columns: [
-      ...columns.map((column) => table.columns[column]!),
-      { name: `${keyColumn.name} as text`, type: stringType },
-    ],
-  };
-}
 
 /**
  * Whether PostgreSQL has refused one of these keys, because it is too large for the integer type of its column. No row
@@ -77,9 +52,7 @@ function isKeyOutOfRange(error: unknown, keys: readonly SqlValue[]): boolean {
 export class JdbcLookUp implements LookUp {
   readonly #options: JdbcTable;
   readonly #host: ConnectorHost;
-  readonly #keyQuery: Query;
-  /** Null: each key needs a query of its own. */
-  #batchQuery: Query | null;
+  readonly #lookUpQuery: LookUpQuery;
   /** The batch that takes further keys, because its turn has not come yet. */
   #batch: Batch | null = null;
   readonly #parameters: readonly ((value: Value) => SqlValue)[];
@@ -97,17 +70,9 @@ export class JdbcLookUp implements LookUp {
     options: JdbcTable,
     host: ConnectorHost,
   ) {
-    const { dialect } = options;
-    const conditions = key.map(
-      (column, at) => `${quoteName(table.columns[column]!.name, dialect)} = ${dialect.parameter(at)}`,
-    );
     this.#options = options;
     this.#host = host;
-    this.#keyQuery = {
-      sql: `${selectOf(table, columns, options)} WHERE ${conditions.join(" AND ")}`,
-      columns: columns.map((column) => table.columns[column]!),
-    };
-    this.#batchQuery = batchQueryOf(table, key, columns, options);
+    this.#lookUpQuery = new LookUpQuery(table, key, columns, options);
     this.#parameters = key.map((column) => parameterOf(table.columns[column]!.type));
   }
 
@@ -121,10 +86,18 @@ export class JdbcLookUp implements LookUp {
     return known.rows;
   }
 
-  find(key: readonly unknown[]): Promise<readonly Row[]> {
-    const [first] = key;
-    if (this.#batchQuery === null || typeof first !== "number") return this.#findAlone(key);
-    return this.#batchWith(first).found.then((found) => found?.get(first) ?? this.#findAlone(key));
+  find(key: Key): Promise<readonly Row[]> {
+    if (this.#batch === null || this.#batch.keys.size === batchKeysMax) {
+      const keys = new Map<RowKey, Key>();
+      const found = this.#queries.run(() => {
+        if (this.#batch?.keys === keys) this.#batch = null;
+        return this.#findBatch(keys);
+      });
+      this.#batch = { keys, found };
+    }
+    const cacheKey = cacheKeyOf(key);
+    this.#batch.keys.set(cacheKey, key);
+    return this.#batch.found.then((found) => found.get(cacheKey)!);
   }
 
   close(): Promise<void> {
@@ -132,64 +105,30 @@ export class JdbcLookUp implements LookUp {
     return this.#disconnect();
   }
 
-  #findAlone(key: readonly unknown[]): Promise<readonly Row[]> {
-    // While this lookup waits for its turn, another one may find the same key.
-    return this.#queries.run(async () => this.findAtOnce(key) ?? this.#queryKey(key));
-  }
-
-  async #queryKey(key: readonly unknown[]): Promise<readonly Row[]> {
-    const values = key.map((value, at) => this.#parameters[at]!(value as Value));
-    const rows = (await this.#query(this.#keyQuery, values)) ?? [];
-    this.#remember(key, rows);
-    return rows;
-  }
-
-  /** Adds a key to the batch that waits for its turn, or to a new one. */
-  #batchWith(key: number): Batch {
-    if (this.#batch === null || this.#batch.keys.size === batchKeysMax) {
-      const keys = new Set<number>();
-      const found = this.#queries.run(() => {
-        if (this.#batch?.keys === keys) this.#batch = null;
-        return this.#findBatch(keys);
-      });
-      this.#batch = { keys, found };
-    }
-    this.#batch.keys.add(key);
-    return this.#batch;
-  }
-
-  async #findBatch(keys: ReadonlySet<number>): Batch["found"] {
-    const found = new Map<number, readonly Row[]>();
-    const missing: number[] = [];
-    for (const key of keys) {
-      const known = this.findAtOnce([key]);
+  async #findBatch(keys: Batch["keys"]): Promise<Found> {
+    const found = new Map<RowKey, readonly Row[]>();
+    const missing: Key[] = [];
+    for (const [cacheKey, key] of keys) {
+      // While this batch has waited for its turn, another one may have found the same key.
+      const known = this.findAtOnce(key);
       if (known === undefined) missing.push(key);
-      else found.set(key, known);
+      else found.set(cacheKey, known);
     }
-    if (missing.length <= 1) {
-      for (const key of missing) found.set(key, await this.#queryKey([key]));
-      return found;
-    }
-    if (this.#batchQuery === null) return null;
-    const values = Array.from({ length: batchKeysMax }, (_, at) => missing[at] ?? missing[0]!);
-    const batchRows = await this.#query(this.#batchQuery, values);
-    if (batchRows === null) return null;
-    const rowsByText = new Map<Value, Row[]>(missing.map((key) => [String(key), []]));
-    for (const row of batchRows) {
-      const rows = rowsByText.get(row.at(-1)!);
-      if (rows === undefined) {
-        // The column has values such as '05' or 5.00, and only the database knows which keys they equal.
-        this.#batchQuery = null;
-        return null;
-      }
-      rows.push(row.slice(0, -1));
-    }
-    for (const key of missing) {
-      const rows = rowsByText.get(String(key))!;
-      this.#remember([key], rows);
-      found.set(key, rows);
+    if (missing.length === 0) return found;
+    const values = missing.map((key) => key.map((value, at) => this.#parameters[at]!(value as Value)));
+    for (const [at, rows] of (await this.#rowsByKey(values)).entries()) {
+      this.#remember(missing[at]!, rows);
+      found.set(cacheKeyOf(missing[at]!), rows);
     }
     return found;
+  }
+
+  async #rowsByKey(keys: readonly (readonly SqlValue[])[]): Promise<(readonly Row[])[]> {
+    const result = await this.#query(this.#lookUpQuery.of(keys));
+    if (result !== null) return this.#lookUpQuery.rowsByKey(result, keys.length);
+    if (keys.length === 1) return [[]];
+    const middle = keys.length >> 1;
+    return [...(await this.#rowsByKey(keys.slice(0, middle))), ...(await this.#rowsByKey(keys.slice(middle)))];
   }
 
   #remember(key: readonly unknown[], rows: readonly Row[]): void {
@@ -207,20 +146,21 @@ export class JdbcLookUp implements LookUp {
   }
 
   /** Returns null if the database refuses one of the values as too large for its column. */
-  async #query({ columns, sql }: Query, values: readonly SqlValue[]): Promise<readonly Row[] | null> {
+  async #query({ columns, sql, values }: ReturnType<LookUpQuery["of"]>): Promise<readonly Row[] | null> {
     for (let retry = 0; ; retry++) {
       // A lookup that still waits when its job ends must not connect again, because nobody would close that connection.
       if (this.#isClosed) throw new SqlError("run", "the job has ended before its lookup");
       try {
         this.#session ??= this.#options.dialect.connect();
         const rows: Row[] = [];
-        const parts = rowsOf(await this.#session, sql, values, columns, this.#options.fetchRows, this.#host);
-        for await (const part of parts) rows.push(...part);
+        const session = await this.#session;
+        const cursor = await (session.openSmall?.(sql, values) ?? session.open(sql, values));
+        for await (const part of rowsOf(cursor, columns, this.#options.fetchRows, this.#host)) rows.push(...part);
         return rows;
       } catch (error) {
+        if (isKeyOutOfRange(error, values)) return null;
         await this.#disconnect();
         this.#session = null;
-        if (isKeyOutOfRange(error, values)) return null;
         if (retry >= this.#options.lookUpRetriesMax) throw error;
         await sleep(this.#host.timers, retryMs);
       }

@@ -1,6 +1,6 @@
 // Reads the rows of a database's table.
 
-import { parseTable, quoteName, quoteTable, type Session, type SqlValue } from "@blumfeld/connectors/jdbc";
+import { type Cursor, parseTable, quoteName, quoteTable, type Session } from "@blumfeld/connectors/jdbc";
 import { SqlError } from "../../errors.ts";
 import { rowKinds } from "../../operators/index.ts";
 import type { SqlType } from "../../types/type.ts";
@@ -10,10 +10,16 @@ import { conditionFor } from "./jdbc-filter.ts";
 import type { JdbcTable } from "./jdbc-options.ts";
 import { rowConverter } from "./jdbc-values.ts";
 
-export function selectOf(table: ConnectedTable, columns: readonly number[], { dialect, tableName }: JdbcTable): string {
+/** `more` are expressions that follow the columns. */
+export function selectOf(
+  table: ConnectedTable,
+  columns: readonly number[],
+  { dialect, tableName }: JdbcTable,
+  more: readonly string[] = [],
+): string {
   const name = parseTable(tableName, dialect);
   if (name === null) throw new SqlError("run", `'table-name' = '${tableName}' is not a name of ${dialect.name}`);
-  const names = columns.map((column) => quoteName(table.columns[column]!.name, dialect));
+  const names = [...columns.map((column) => quoteName(table.columns[column]!.name, dialect)), ...more];
   // A query may need no column at all, as in COUNT(*). Then each row has a 1.
   return `SELECT ${names.length === 0 ? "1" : names.join(", ")} FROM ${quoteTable(name, dialect)}`;
 }
@@ -34,14 +40,11 @@ async function whereOf(session: Session, { columns, filter }: ConnectedTable, op
 }
 
 export async function* rowsOf(
-  session: Session,
-  sql: string,
-  values: readonly SqlValue[],
+  cursor: Cursor,
   columns: readonly { readonly name: string; readonly type: SqlType }[],
   fetchRows: number,
   host: ConnectorHost,
 ): AsyncGenerator<Row[]> {
-  const cursor = await session.open(sql, values);
   let hasFailed = false;
   try {
     const convert = rowConverter(cursor.columns, columns, host);
@@ -83,7 +86,7 @@ export function jdbcSource(
       try {
         const select = selectOf(table, columns, options);
         const { values, where } = await whereOf(session, table, options);
-        const parts = rowsOf(session, select + where, values, wanted, options.fetchRows, host);
+        const parts = rowsOf(await session.open(select + where, values), wanted, options.fetchRows, host);
         for await (const rows of parts) {
           signal.throwIfAborted();
           await output.deliver("table", 0, (input) => {

@@ -19,7 +19,7 @@ export function causeText(cause: Cause, now: number): string {
     case "rebalancing":
       return `its members rebalance often: the console has seen them rebalancing ${cause.times} times in ten minutes`;
     case "stuck":
-      return `${cause.topic}-${cause.partition} has stood at offset ${count(cause.offset)}${since(cause.sinceMs)}${othersText(cause)}`;
+      return `${cause.topic}-${cause.partition} has stood at offset ${count(cause.offset)}${since(cause.sinceMs)}${othersText(cause)}${cause.awaitsDatabase ? "; its worker waits for its database" : ""}`;
     case "transaction":
       return `an open transaction${cause.transactionalId === null ? "" : ` of ${cause.transactionalId}`} has held back ${cause.topic}-${cause.partition}${since(cause.sinceMs)}`;
     case "uneven":
