@@ -39,6 +39,26 @@ const batches = () =>
       ),
     );
 
+test.each([
+  [4, 2],
+  [200, 3],
+])(
+  "with a round trip of %i ms, records that are a quarter of it apart take %i requests",
+  async (roundTripMs, count) => {
+    cluster.fault = (request) =>
+      request.key === ApiKey.Produce
+        ? { ...(cluster.answer(request) as { answer: unknown }), afterMs: roundTripMs }
+        : undefined;
+    await until(make().send(values(1)));
+    const sends = values(3).map(async (record, at) => {
+      await new Promise<void>((resolve) => cluster.time.after((at * roundTripMs) / 4, resolve));
+      await producer.send(record);
+    });
+    await until(Promise.all(sends));
+    expect(batches()).toHaveLength(1 + count);
+  },
+);
+
 describe("one record", () => {
   test("tells where it lies", async () => {
     make();

@@ -30,11 +30,13 @@ export function databaseMember(options: object = {}, consumer: object = {}) {
   const clock = { wallMs: vi.fn(() => Date.parse("2020-01-10")), monotonicMs: () => 100 };
   const sleep = vi.fn(async (_ms: number) => {});
   const warn = vi.fn();
-  const context = { clock, deadlines: { sleep }, options: { apiTimeoutMs: 50 }, programLogger: { warn } };
+  const timers = { after: () => ({ cancel() {} }) };
+  const context = { clock, timers, deadlines: { sleep }, options: { apiTimeoutMs: 50 }, programLogger: { warn } };
   const cluster = { context, metadata, isClosed: false };
   /** What the handler does after it has written its row. */
   const work = vi.fn();
   const onError = vi.fn();
+  const onWait = vi.fn();
   async function handler({ offset }: Item, { transaction }: { transaction: ModelTables }): Promise<void> {
     transaction.handled.push(offset);
     await work();
@@ -45,6 +47,7 @@ export function databaseMember(options: object = {}, consumer: object = {}) {
     { group: { groupId: "billing" }, isReadCommitted: true, ...consumer } as never,
     cluster as never,
     partitions as never,
+    onWait,
   );
   const guarded = run.guard(run.options) as unknown as Handlers;
   const stop = new AbortController();
@@ -67,6 +70,7 @@ export function databaseMember(options: object = {}, consumer: object = {}) {
     decide,
     deliver,
     onError,
+    onWait,
     partition,
     partitions,
     run,

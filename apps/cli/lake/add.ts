@@ -1,5 +1,6 @@
 // `blum lake add`: writes the configuration of an Iceberg sink for a topic, and creates the connector.
 
+import { KafkaError } from "@blumfeld/client";
 import { pathOf } from "@blumfeld/connect/client";
 import { dayMs } from "@blumfeld/core/java";
 import { writersOf } from "@blumfeld/iceberg/format";
@@ -8,6 +9,7 @@ import { parsePairs } from "@blumfeld/terminal/connection/flags";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
 import { clientOf } from "../connect/worker-flags.ts";
+import { warningLine } from "../project/plan-text.ts";
 import { registryOf } from "../schema/registry-connection.ts";
 import { withFormerOfTopic } from "./former-options.ts";
 import { keyedTableOptions } from "./keyed-table.ts";
@@ -169,7 +171,20 @@ export async function plannedSink(io: CliIo, topic: string, flags: AddFlags, sam
     }
     await worker.call("PUT", `${pathOf(name)}/config`, connector.config);
   };
-  return { connector, isChange, source, store, table, worker };
+  // Changes of a database have their own positions, which decide their order.
+  const needsOrder = former === null && !isChange && config["iceberg.tables.upsert-mode-enabled"] === "true";
+  const warnings = needsOrder ? await orderWarningsOf(io, topic, flags) : [];
+  return { connector, isChange, source, store, table, warnings, worker };
+}
+
+async function orderWarningsOf(io: CliIo, topic: string, flags: AddFlags): Promise<string[]> {
+  const { unknownOrderWarnings } = await import("@blumfeld/sql/unknown-order");
+  const client = await clientOptionsOf(io, flags);
+  return withAdmin(io, flags, (admin) => unknownOrderWarnings(admin, client, [topic])).catch((error: unknown) => {
+    // The worker may read a topic that the user may not.
+    if (error instanceof KafkaError && error.code === "TOPIC_AUTHORIZATION_FAILED") return [];
+    throw error;
+  });
 }
 
 export async function addTable(io: CliIo, topic: string, flags: AddFlags): Promise<void> {
@@ -177,7 +192,8 @@ export async function addTable(io: CliIo, topic: string, flags: AddFlags): Promi
     const { config, name } = await wantedSink(io, topic, flags, null);
     return io.out(`${JSON.stringify({ name, config }, null, 2)}\n`);
   }
-  const { connector, isChange, source, store, table } = await plannedSink(io, topic, flags);
+  const { connector, isChange, source, store, table, warnings } = await plannedSink(io, topic, flags);
+  for (const warning of warnings) io.error(warningLine(warning));
   await store();
   const { config, name } = connector;
   const isUpsert = config["iceberg.tables.upsert-mode-enabled"] === "true";

@@ -9,7 +9,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { writeFiles } from "./test-support/shop-files.ts";
 
 const slow = { timeout: 180_000 };
-const patiently = { timeout: 60_000, interval: 500 };
+const patiently = { timeout: 30_000, interval: 500 };
 const urlOf = (path: string): string => JSON.stringify(pathToFileURL(path).href);
 const files = {
   "blum.yaml": `name: parcels
@@ -21,6 +21,7 @@ lake: { shop_scans: { table: shop.scans, key: id, interval: 1 } }
 connectors: { shop-copy: { connector.class: IcebergSink, topics: shop_alerts, iceberg.tables: shop.alerts, iceberg.tables.auto-create-enabled: true } }`,
   "topics.mjs": `import { z } from ${urlOf(createRequire(import.meta.url).resolve("zod"))};
 const schema = z.object({ id: z.string(), grams: z.int(), depot: z.string(), at: z.coerce.date().optional() });
+export const alerts = { name: "shop_alerts", value: { schema: z.object({ text: z.string() }) } };
 export const topics = { scans: { name: "shop_scans", value: { schema } } };`,
   "counts.ksql": `SET 'auto.offset.reset' = 'earliest';
 CREATE STREAM shop_scans (depot STRING, grams INT) WITH (KAFKA_TOPIC = 'shop_scans', VALUE_FORMAT = 'JSON');
@@ -58,11 +59,17 @@ async function scan(grams: number): Promise<void> {
   expect(await blumWith(lines.join(""), "produce", "shop_scans", "-K", "\t")).toMatchObject({ code: 0 });
 }
 
+/** A job is stopped before the table that it reads is dropped. */
+const byStatement = (one: RegExpExecArray, other: RegExpExecArray): number =>
+  Number(one[0].includes("DROP")) - Number(other[0].includes("DROP"));
+
 beforeAll(async () => {
   const services = Object.keys(calledServices) as ServiceName[];
   start = await SecureStart.begin({ services });
   await start.addUser("ana");
-  writeFiles(start.folder, { "teams.yaml": "teams: { shop: { members: [ana] } }" });
+  writeFiles(start.folder, {
+    "teams.yaml": `teams: { shop: { members: [ana], hosts: ['${new URL(start.urls.get("catalog")!).host}'] } }`,
+  });
   await start.must("admin", ["apply", "teams.yaml"]);
   const urls = services.flatMap((name) => [`--${calledServices[name].flag}`, start.urls.get(name)!]);
   const login = ["-b", start.bootstrap, "--properties", start.configOf("ana")];
@@ -98,7 +105,22 @@ test("both engines compute a changed table again, in each key's order across a g
   expect(JSON.parse(stored.out)).toMatchObject({ depot: "a" });
 });
 
-test("so do a new lake table, and a changed one that a query defines", slow, async () => {
+test("a changed table may read one that the same run creates, and is warned of a renamed field", slow, async () => {
+  const upstream = "CREATE MATERIALIZED TABLE shop_most AS SELECT id, MAX(grams) AS grams FROM shop_scans GROUP BY id;";
+  const { code, error } = await apply(
+    ["tables.sql", /^/, upstream],
+    ["tables.sql", "shop_scans WHERE", "shop_most WHERE"],
+  );
+  expect(code, error).toBe(0);
+  expect(await sql("SELECT SUM(n) AS n FROM shop_heavy")).toBe('{"n":10}');
+  const { out } = await apply(
+    ["topics.mjs", "grams: z.int(),", "grams: z.int(), weight: z.int().optional(),"],
+    ["tables.sql", "MAX(grams)", "MAX(weight)"],
+  );
+  expect(out).toContain("COALESCE(weight, grams)");
+});
+
+test("a new lake table keeps each key's order, and one that a query defines is computed again", slow, async () => {
   const lake = `CREATE CATALOG lake WITH ('type' = 'iceberg', 'catalog-type' = 'rest', 'uri' = '${start.urls.get("catalog")}');`;
   const ofLake = async (query: string) => {
     const { error, out } = await blum(
@@ -110,7 +132,7 @@ test("so do a new lake table, and a changed one that a query defines", slow, asy
       "execution.runtime-mode=batch",
       `${lake} ${query}`,
     );
-    return out.trim() || error;
+    return out.replace('"op":"+I",', "").trim() || error;
   };
   const flags = ["--table", "shop.later", "--key", "id", "--interval", "1"];
   expect(await blum("lake", "add", "shop_scans", ...flags)).toMatchObject({ code: 0 });
@@ -136,10 +158,13 @@ test("the plan names what is no longer declared, until its advice is followed", 
     "? job shop_heavy",
     "? job shop_sums",
     "? materialized table shop_last",
+    "? materialized table shop_most",
     expect.stringMatching(/^\? query CTAS_SHOP_COUNTS/),
     "? topic shop_alerts",
   ]);
-  for (const [, service, flag, url, statement] of out.matchAll(/run blum (k?sql) (\S+) (\S+) (.*)/g)) {
+  for (const [, service, flag, url, statement] of [...out.matchAll(/run blum (k?sql) (\S+) (\S+) (.*)/g)].sort(
+    byStatement,
+  )) {
     const text = statement!.slice(1, -1).replaceAll("'\\''", "'");
     expect(await blum(service!, flag!, url!, text)).toMatchObject({ code: 0 });
   }

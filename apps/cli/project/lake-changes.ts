@@ -62,18 +62,26 @@ export async function lakeChanges(
           "add one, as in format: json",
         );
       const plan = () => plannedSink(io, topic, flags, sample);
-      const { connector, worker } = await plan();
+      const { connector, warnings, worker } = await plan();
       // The sink names the topic's source connector, which may exist only by then.
       const make = async (): Promise<void> => {
         if (project.sql.length > 0 && stored === null && table.key === undefined && table.append !== true)
           await awaitJobTable(topic, await listJobs(await gatewayOf(io, planning.flags)), isDefined, systemTimers);
         await (await plan()).store();
       };
-      return (await connectorChange(worker, "table", connector, tasks)).map((change) => ({
-        ...change,
-        name,
-        ...(!change.isUnchanged && { make }),
-      }));
+      const found = await connectorChange(worker, "table", connector, tasks);
+      const differs = ({ isUnchanged }: PlannedChange): boolean => isUnchanged !== true;
+      if (found.some(differs))
+        return found.map((change) => ({ ...change, name, warnings: [...(change.warnings ?? []), ...warnings], make }));
+      // The sink's settings have the columns of a live table, to which a script of the same run may add one.
+      const follow = async (): Promise<void> => {
+        if (project.sql.length + project.ksql.length === 0 || !(await isDefined())) return;
+        const now = await plan();
+        if ((await connectorChange(worker, "table", now.connector, { count: 0 })).some(differs)) await now.store();
+      };
+      return [
+        { action: "change", kind: "table", details: [], isUnchanged: true, ...found[0], name, make: follow } as const,
+      ];
     });
     changes.push(...planned);
   }

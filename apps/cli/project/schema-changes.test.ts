@@ -57,7 +57,7 @@ test("new and changed schemas are planned for the cluster's own registry, and re
   expect(registry.register.mock.calls).toEqual([["evolved", schema]]);
 });
 
-test("all obstacles are shown at once, and scripts cannot count on those schemas", async () => {
+test("all obstacles are shown at once, and scripts are planned with the schemas all the same", async () => {
   const { changes, schemas } = await plan(
     "retyped.avsc",
     "broken.avsc",
@@ -71,5 +71,5 @@ test("all obstacles are shown at once, and scripts cannot count on those schemas
     { name: "foreign", obstacle: expect.stringContaining("not permitted") },
     { name: "same", obstacle: expect.stringMatching(/both .*one.same.avsc and .*two.same.avsc .*keep one$/) },
   ]);
-  expect(schemas).toEqual([]);
+  expect(schemas.map(({ subject }) => subject)).toEqual(["retyped", "broken", "foreign"]);
 });

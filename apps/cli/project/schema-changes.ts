@@ -38,10 +38,11 @@ export async function schemaChanges({ flags, io, project }: Planning, connect = 
       if (version !== null) return [];
       const action = (await registry.versions(subject)).length === 0 ? "create" : "change";
       if (action === "change") lostFields = await lostFieldsOf(file, registry);
+      // The scripts are planned with it even if it is refused, so that they do not fail for the same reason.
+      schemas.push({ subject, text, type, references: await file.resolved() });
       if (differences.length > 0)
         throw new CliFailure(differences.map(({ description, remedy }) => `${description} → ${remedy}`).join("\n"));
       await registration.checkWritable(file);
-      schemas.push({ subject, text, type, references: await file.resolved() });
       const make = async (): Promise<void> => void (await registration.register(file));
       return [{ action, kind: "schema", name: subject, details: [type], warnings, make }];
     });

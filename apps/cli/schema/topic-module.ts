@@ -48,7 +48,8 @@ export async function readTopicModule(path: string): Promise<SchemaFile[]> {
         "use a library with Standard JSON Schema, such as Zod 4.2 or later",
       );
     const text = JSON.stringify({ ...(storedForm(output, input) as JsonSchema), [framingKeyword]: "none" });
-    return { path, subject: `${name}-value`, type: "JSON", text, references: [] };
+    // Files are told apart by their paths.
+    return { path: `${path}#${name}`, subject: `${name}-value`, type: "JSON", text, references: [] };
   });
 }
 

@@ -107,9 +107,16 @@ async function planOf(io: CliIo, file: string | Script, flags: ApplyFlags, shows
   const awaitStep = (step: Step, wait: typeof awaitRows, session?: GatewayClient): Promise<void> =>
     withProgress(io, step.job, (show) => wait(gateway, step, show, session), onlyAtTerminal(io, flags));
   async function carryOut(): Promise<Step[]> {
-    // A later statement may read this table, and must find its new rows.
-    const { steps } = await runScript(gateway, script, { ...settings, "blumfeld.apply": "run" }, (step, session) =>
-      awaitStep(step, awaitRows, session),
+    const lastRecomputed = planned.findLastIndex(({ action }) => action === "recompute");
+    const { steps } = await runScript(
+      gateway,
+      script,
+      { ...settings, "blumfeld.apply": "run" },
+      async (step, session) => {
+        // A later table that is computed again may read this one, and must find all its rows.
+        const isRead = planned.findIndex(({ job }) => job === step.job) < lastRecomputed;
+        if (step.action !== "create" || isRead) await awaitStep(step, awaitRows, session);
+      },
     );
     for (const step of steps) await awaitStep(step, awaitSwap);
     return steps;
@@ -213,22 +220,23 @@ async function awaitRows(
   show: ShowProgress,
   session?: GatewayClient,
 ): Promise<void> {
-  if (step.outdatedId !== null || step.action === "create") return;
+  if (step.outdatedId !== null) return;
   const showLag = lagProgress(show);
   let restartsBefore: number | undefined;
   for (; ; await sleep(systemTimers, lookEveryMs)) {
     const job = (await listJobs(gateway)).find(({ jid }) => jid === step.id);
     if (job === undefined) return;
     restartsBefore ??= job.restarts ?? 0;
-    const isAwaited = job["is-rebuilding"] === true;
+    const isNew = step.action === "create" || step.action === "recompute";
+    const isAwaited = job["is-rebuilding"] === true || (isNew && job["is-behind"] === true);
     if (
       isAwaited
         ? (job.restarts ?? 0) - restartsBefore >= restartsMax
         : job.state === "FAILED" && step.action === "recompute"
     )
       throw new CliFailure(
-        `${plainText(step.job)} cannot be computed again: ${plainText(job.error ?? "its job has failed")}`,
-        "the table keeps its old rows, and is not updated. Remove the cause or correct the script, and apply it again",
+        `${plainText(step.job)} cannot be computed: ${plainText(job.error ?? "its job has failed")}`,
+        "the table keeps the rows that it has, and is not updated. Remove the cause or correct the script, and apply it again",
       );
     if (!isAwaited) return;
     showLag(job);

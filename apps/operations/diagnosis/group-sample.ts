@@ -63,7 +63,7 @@ export async function sampleGroups(
   const found = listed.map(({ error, groupId, offsets }) => {
     const assigned = (membersOf.get(groupId) ?? []).flatMap(({ assignment }) => assignment);
     const all = [
-      ...assigned.map((place) => ({ ...place, offset: -1 })),
+      ...assigned.map((place) => ({ ...place, offset: -1, metadata: null })),
       ...offsets.filter((commit) => commit.offset >= 0 && !isCheckpointCommit(commit) && !ofOldSinks.has(groupId)),
     ];
     return { error, groupId, offsets: [...new Map(all.map((one) => [nameOf(one), one])).values()] };

@@ -42,7 +42,9 @@ async function findDangers(admin: Admin, topic: string, count: number): Promise<
       );
   }
   for (const { groupId, kind, otherTopics } of readers) {
-    const partners = otherTopics.filter((name) => counts.get(name) === before).join(", ");
+    const partners = otherTopics
+      .filter((name) => counts.get(name) === before && !name.endsWith("-repartition"))
+      .join(", ");
     if (partners !== "")
       warnings.push(
         `If ${groupId} joins ${topic} with ${partners}, the join breaks: equal keys no longer share a partition.`,

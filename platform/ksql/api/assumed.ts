@@ -14,6 +14,7 @@ export function assumedCluster(cluster: Cluster, given: unknown): Cluster {
     createTopic: (topic) => cluster.createTopic(topic),
     deleteTopic: (name) => cluster.deleteTopic(name),
     hasRecords: async (name) => (await cluster.hasRecords?.(name)) === true,
+    orderWarnings: async (names) => cluster.orderWarnings?.(names) ?? [],
     async topic(name) {
       const present = await cluster.topic(name);
       const coming = assumed.topics.find((topic) => topic.name === name);

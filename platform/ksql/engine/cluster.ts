@@ -28,6 +28,8 @@ export interface Cluster {
   deleteTopic(name: string): Promise<void>;
   /** The first offset of each partition. A cluster without it cannot rebuild queries. */
   firstOffsets?(topic: string): Promise<readonly PartitionOffset[]>;
+  /** Names the topics in which the order of a key's records is not known. */
+  orderWarnings?(topics: readonly string[]): Promise<string[]>;
   /** False for a topic that does not exist. */
   hasRecords?(topic: string): Promise<boolean>;
   readonly registry: RegistryClient | null;

@@ -84,7 +84,8 @@ export async function prepareRebuild(
   // The rows of a table can be corrected in its topic, but the history of a stream cannot.
   const isStaged = type === "TABLE" && passes(() => checkReplaces(options.sink, old));
   const sink = isStaged ? options.sink : { ...options.sink, topic: await newTopicOf(options, old, environment) };
-  const warnings = [...losses];
+  const topics = [...new Set(options.sources.map(({ topic }) => topic))];
+  const warnings = [...losses, ...((await draft.cluster.orderWarnings?.(topics)) ?? [])];
   if (isRepartitioned(name, catalog) && !settings.get(repartitionSetting))
     warnings.push(
       `${name} loses ${repartitionSetting}=true. Its results will be wrong if a key is in several partitions, as after adding partitions.`,

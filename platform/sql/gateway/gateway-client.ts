@@ -61,6 +61,8 @@ export interface ListedJob extends Partial<JobFigures> {
   readonly "checkpoint-time"?: number | null;
   /** Whether the job has yet to catch up, to replace an outdated job or the old rows of its table. */
   readonly "is-rebuilding"?: boolean;
+  /** Whether the job has yet to commit the results of the input that existed at its start. */
+  readonly "is-behind"?: boolean;
 }
 
 export interface GatewayClientOptions {

@@ -88,6 +88,7 @@ function overviewOf(status: JobStatus, jobs: Jobs, nowMs: number) {
     restarts: status.restarts,
     notices: status.notices,
     "is-rebuilding": jobs.swaps.isPending(status.id) || jobs.find(status.id)?.isRecomputing === true,
+    "is-behind": jobs.find(status.id)?.isBehind === true,
     "checkpoint-time": status.checkpoint.checkpointedMs || null,
   };
 }

@@ -2,12 +2,12 @@
 import { type Field, type FieldUse, useOfField } from "../types/index.ts";
 import type { PlannedSource } from "./runnable-plan.ts";
 
-/** A row that is used as a whole stands for all its fields. */
-function pathsOf({ name, type }: Field, use: FieldUse): string[] {
-  if (use === "whole" || type.kind !== "ROW" || use.size === 0) return [name];
+/** Each field is named by its path. A row that is used as a whole stands for all its fields. */
+export function usedFieldsOf({ name, type }: Field, use: FieldUse): Field[] {
+  if (use === "whole" || type.kind !== "ROW" || use.size === 0) return [{ name, type }];
   return type.fields.flatMap((field, at) => {
     const inner = useOfField(use, at);
-    return inner === undefined ? [] : pathsOf(field, inner).map((path) => `${name}.${path}`);
+    return inner === undefined ? [] : usedFieldsOf({ ...field, name: `${name}.${field.name}` }, inner);
   });
 }
 
@@ -16,7 +16,7 @@ export function readFieldsOf(sources: readonly Pick<PlannedSource, "columns" | "
   const fields = new Map<string, string[]>();
   for (const { columns, table } of sources) {
     const read = columns.map((at) => table.columns[at]!).filter(({ metadata }) => metadata === null);
-    const paths = read.flatMap((column) => pathsOf(column, column.use ?? "whole"));
+    const paths = read.flatMap((column) => usedFieldsOf(column, column.use ?? "whole")).map(({ name }) => name);
     for (const topic of table.table.options.get("topic")?.split(";") ?? [])
       fields.set(topic.trim(), [...new Set([...(fields.get(topic.trim()) ?? []), ...paths])]);
   }

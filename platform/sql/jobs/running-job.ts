@@ -164,7 +164,18 @@ export class RunningJob {
   /** Whether the job's table still has the rows of an earlier job. */
   get isRecomputing(): boolean {
     if (!this.isRunning) return false;
-    return this.#run?.isStaging ?? (this.#recomputes && new Checkpoints(this.#beginning.store.state).last === 0);
+    // The first checkpoint is stored before its rows replace the old ones, which may fail.
+    return this.#run?.isStaging ?? (this.#recomputes && new Checkpoints(this.#beginning.store.state).last <= 1);
+  }
+
+  /** Whether a continuous job has not committed the results of its whole input in this process. */
+  get isBehind(): boolean {
+    const { proofs, status } = this;
+    if (proofs === undefined || !this.isRunning || proofs.report().proofs.length > 0) return false;
+    // Some connectors never prove how far they have read.
+    return (
+      proofs.obstacle?.state !== "unknown" || status.sources.some(({ pendingRecords }) => (pendingRecords ?? 0) > 0)
+    );
   }
 
   get awaitsWatermarks(): boolean {

@@ -38,18 +38,24 @@ export function stepExecution(job: NewJob, step: AppliedStep): Execution {
 export const projectOf = ({ script }: Pick<NewJob, "script">): string | undefined =>
   readJobScript(script).settings[projectSetting];
 
-/** Gives a job that stays as it is the project of the wanted one, unless the user may not change it. */
-export async function markProject(job: RunningJob, wanted: NewJob, guard: SessionGuard | undefined): Promise<void> {
+/**
+ * Gives a job that stays as it is the project of the wanted one, and the hashes of its functions' files if an earlier
+ * release has stored none. Does nothing if the user may not change the job.
+ */
+export async function completeScript(job: RunningJob, wanted: NewJob, guard: SessionGuard | undefined): Promise<void> {
+  const { script } = job.definition;
+  const { functionFiles = readJobScript(wanted.script).functionFiles, settings } = readJobScript(script);
   const project = projectOf(wanted);
-  if (project === undefined || project === projectOf(job.definition) || job.status.endedMs !== null) return;
+  const completed = changedScript(script, {
+    functionFiles,
+    settings: { ...settings, ...(project && { [projectSetting]: project }) },
+  });
+  if (completed === script || job.status.endedMs !== null) return;
   try {
     await guard?.mayReplace(job);
   } catch (error) {
     if (isRefusal(error)) return;
     throw error;
   }
-  const { script } = job.definition;
-  await job.redefine(
-    changedScript(script, { settings: { ...readJobScript(script).settings, [projectSetting]: project } }),
-  );
+  await job.redefine(completed);
 }

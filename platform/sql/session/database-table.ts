@@ -112,7 +112,7 @@ export async function createDatabaseTable(
     isSkipped = statement.ifNotExists;
     if (!isSkipped)
       throw runError(
-        `There is a table ${pathText(path)} already, with ${fits ? "rows or a job" : "other columns or another key"}. Choose another name, or stop its job and drop it in PostgreSQL.`,
+        `There is a table ${pathText(path)} already, with ${fits ? "rows or a job" : "other columns or another key"}. Choose another name, or stop its job and ${fits ? "empty it in PostgreSQL with TRUNCATE" : "drop it in PostgreSQL"}.`,
       );
   });
   if (isSkipped) return doneExecution();

@@ -14,7 +14,7 @@ import { withOutdatedId } from "../jobs/job-swaps.ts";
 import type { Jobs, NewJob, RunningJob } from "../jobs/jobs.ts";
 import { inspectingHost } from "../jobs/runnable-plan.ts";
 import { changedScript, readJobScript } from "../jobs/stored-script.ts";
-import { markProject, stepExecution } from "./applied-step.ts";
+import { completeScript, stepExecution } from "./applied-step.ts";
 import { assumedIn, generationSetting, writerNameOf } from "./apply-mode.ts";
 import type { Execution } from "./execution.ts";
 import {
@@ -32,7 +32,7 @@ import { storedTableOf } from "./live/table-note.ts";
 import type { Session } from "./session.ts";
 import type { GuardedJob, SessionGuard } from "./session-guard.ts";
 import { changeOf, fixedPartError, isOfDefinedTable, topicObstacleOf } from "./table-change.ts";
-import { staleRows, unorderedInput } from "./topic-doubts.ts";
+import { missingTopicsOf, renamedInput, staleRows, unorderedInput } from "./topic-doubts.ts";
 
 export interface JobApplierOptions {
   readonly session: Session;
@@ -70,6 +70,7 @@ export interface AppliedStatement {
 }
 
 const isLive = ({ status }: RunningJob): boolean => status.endedMs === null;
+const sinkOf = ({ plan }: NewJob): ConnectedTable => plan.createJob(inspectingHost).sinks[0]!.table!;
 const settingsOf = ({ script }: Pick<NewJob, "script">) => readJobScript(script).settings;
 
 export class JobApplier {
@@ -199,6 +200,7 @@ export class JobApplier {
     if (!isLive(current)) await Promise.allSettled([current.done]);
     const { definition, status } = current;
     const change = definesTable && hasCommonSink(definition, job) ? changeOf(definition, job, this.#options) : null;
+    if (change !== null && change.action !== "unchanged") refuseOtherRecords(storedTableOf(definition), sinkOf(job));
     if (status.state !== "FAILED" && (change === null ? isSameJob(definition, job) : change.action === "unchanged"))
       return { ...nothing, action: "unchanged", current, outdated };
     for (const each of found) await guard?.mayReplace(each);
@@ -206,16 +208,20 @@ export class JobApplier {
     const isLeft = this.#isLeft(current);
     const hasState = isLive(current) || status.keptCheckpoint !== null || isLeft;
     const cause = change && (change.reason ?? reason ?? (hasState ? null : "its job has ended without a checkpoint"));
-    const table = cause === null ? null : job.plan.createJob(inspectingHost).sinks[0]!.table!;
+    const table = cause === null ? null : sinkOf(job);
     if (table !== null && outdated === null && connectors.of(table).abilities(table).canReplaceRows === true) {
-      refuseOtherRecords(storedTableOf(definition), table);
-      const warnings = await this.#startWarnings(job, guarded, found);
+      // The sink reads its topic, to find the keys that are gone.
+      const asInput = { table, connector: connectors.of(table), operation: "read" } as const;
+      const tables = [...guarded.needs.tables, ...(asInput.connector.name === "upsert-kafka" ? [asInput] : [])];
+      const warnings = await this.#startWarnings(job, { ...guarded, needs: { ...guarded.needs, tables } }, found);
+      warnings.push(...(await renamedInput(definition, job, this.#options)));
       return {
         action: "recompute",
         current: isLive(current) || isLeft ? current : null,
         outdated,
         reason: cause,
         warnings,
+        notes: stepwiseNote(table, current),
       };
     }
     if (isLeft && reason !== null)
@@ -250,7 +256,8 @@ export class JobApplier {
   /** The warnings for a job that reads its input anew, in place of these jobs. */
   async #startWarnings(job: NewJob, guarded: GuardedJob, former: readonly RunningJob[]): Promise<string[]> {
     const guard = await this.#options.admit({ ...guarded, isQuery: true });
-    return [...(await lateStarts(job, guard, this.#options)), ...this.#otherWriters(job, former)];
+    const missing = await missingTopicsOf(job, this.#options);
+    return [...(await lateStarts(job, guard, this.#options, missing)), ...this.#otherWriters(job, former)];
   }
 
   #otherWriters(job: NewJob, own: readonly RunningJob[]): string[] {
@@ -274,18 +281,19 @@ export class JobApplier {
     if (action === "unchanged") {
       // A rebuild that release 0.4 has begun does not name its outdated job.
       if (current !== null && outdated !== null) jobs.swaps.watch(current, outdated.id);
-      if (current !== null) await markProject(current, wanted, guard);
+      if (current !== null) await completeScript(current, wanted, guard);
       return current;
     }
     // A job that is replaced in place may not have finished computing its table.
     const recomputes = action === "recompute" || (current && readJobScript(current.definition.script).recomputes);
     const keepsRule = recomputes === true && isOfDefinedTable(wanted);
-    const script = changedScript(withOutdatedId(wanted.script ?? "{}", outdated?.id), {
+    const started = action === "recompute" ? withoutSavepoint(wanted) : wanted;
+    const script = changedScript(withOutdatedId(started.script ?? "{}", outdated?.id), {
       recomputes: keepsRule || undefined,
     });
     const ownGuard = await admit(guarded);
     const jobWith = (settings: Readonly<Record<string, string>>): NewJob => ({
-      ...withSettings({ ...wanted, script }, settings),
+      ...withSettings({ ...started, script }, settings),
       guard: ownGuard,
     });
     if (current === null)
@@ -335,6 +343,23 @@ function refuseOtherRecords(old: CatalogTable, { path, table }: ConnectedTable):
 }
 
 const generationOf = ({ definition }: RunningJob): number => Number(settingsOf(definition)[generationSetting] ?? 0);
+
+/** A script may still name the savepoint at which the old query has once begun. */
+function withoutSavepoint(job: NewJob): NewJob {
+  const { [recoverySetting]: _, "execution.savepoint.path": __, ...settings } = settingsOf(job);
+  return { ...job, settings: { ...job.settings, savepoint: null }, script: changedScript(job.script, { settings }) };
+}
+
+/** Says so if readers may see some of the new rows before the others. */
+function stepwiseNote({ path, table }: ConnectedTable, old: RunningJob): string[] {
+  const connector = table.options.get("connector");
+  if (connector === "iceberg")
+    return [
+      `If ${path[2]} has more keys than one commit holds, its readers see a partial result until the job has caught up.`,
+    ];
+  const hasNoTransaction = connector === "upsert-kafka" && old.guarantee?.level === "at-least-once";
+  return hasNoTransaction ? [`${path[2]} is written without transactions, so its new rows appear one by one.`] : [];
+}
 
 /** The job as if its session had had these settings too. */
 function withSettings(job: NewJob, more: Readonly<Record<string, string>>): NewJob {

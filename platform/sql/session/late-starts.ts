@@ -9,7 +9,13 @@ import { inspectingHost } from "../jobs/runnable-plan.ts";
 
 type Ports = Pick<JobHostOptions, "clock" | "logger" | "random" | "timers"> & { readonly connectors: Connectors };
 
-export async function lateStarts(job: NewJob, guard: JobGuard | undefined, ports: Ports): Promise<string[]> {
+/** `missingTopics` have lost nothing, because the same script or project is going to create them. */
+export async function lateStarts(
+  job: NewJob,
+  guard: JobGuard | undefined,
+  ports: Ports,
+  missingTopics: readonly string[],
+): Promise<string[]> {
   const data = await guard?.admit();
   const login = data ? new ClusterLogin(data) : undefined;
   const { connector: host } = new JobHost({
@@ -33,6 +39,13 @@ export async function lateStarts(job: NewJob, guard: JobGuard | undefined, ports
       warnings.push(
         `The new job needs another 'slot.name' for ${table.path[2]} than the old job, or it waits for that one.`,
       );
+    if (
+      table.table.options
+        .get("topic")
+        ?.split(";")
+        .some((topic) => missingTopics.includes(topic))
+    )
+      continue;
     const starts = await connector.source?.(table, [], host).findStarts?.(() => null, null);
     const late = [...(starts ?? [])].filter(([, offset]) => offset > 0);
     const [split, offset] = late[0] ?? [];

@@ -421,7 +421,7 @@ test("DROP names the groups that have read the table", async () => {
 });
 
 test("a query warns of a table that is being computed, is suspended or has a notice", async () => {
-  const { cluster, jobs, run, warnings } = await gatewayOn();
+  const { cluster, jobs, pass, run, warnings } = await gatewayOn();
   async function warningsAfter(...statements: string[]): Promise<string[]> {
     await run(...statements, "SELECT * FROM m");
     return warnings.filter((text) => / m (is|has) /.test(text));
@@ -431,6 +431,7 @@ test("a query warns of a table that is being computed, is suspended or has a not
   expect(await warningsAfter()).toEqual([]);
   expect(await warningsAfter(alter("REFRESH"))).toEqual([expect.stringContaining("is being computed again")]);
   cluster.lag = 0;
+  await pass(200);
   expect(await warningsAfter()).toEqual([]);
   const { notices } = jobs().find(({ name }) => name === "m")!;
   await notices.raise({ subject: "gap", kind: "missing", text: "Input is lost." });

@@ -13,7 +13,7 @@ import { parseScript } from "../syntax/index.ts";
 import { nodesOf } from "../syntax/nodes.ts";
 import type { InsertNode, Statement, StatementOf } from "../syntax/statements.ts";
 import { stringType } from "../types/index.ts";
-import { markProject, stepExecution } from "./applied-step.ts";
+import { completeScript, stepExecution } from "./applied-step.ts";
 import { applyModeOf } from "./apply-mode.ts";
 import type { Execution } from "./execution.ts";
 import { doneExecution, fixedExecution } from "./executions.ts";
@@ -34,7 +34,7 @@ import type { TableJobs } from "./live/table-jobs.ts";
 import { noteOf, storedTableOf, withNote } from "./live/table-note.ts";
 import { TableTopic } from "./live/table-topic.ts";
 import { changeOf, fixedPartError, partialInputSetting, type TableChange, topicObstacleOf } from "./table-change.ts";
-import { deletedInput, unorderedInput } from "./topic-doubts.ts";
+import { deletedInput, missingTopicsOf, renamedInput, unorderedInput } from "./topic-doubts.ts";
 
 /** How long a statement waits for its table's rows. */
 const fillMsMax = 10_000;
@@ -213,10 +213,11 @@ export class MaterializedTables {
     }
     const losses =
       action === "recompute" ? await this.#losses(old!, wanted, await admit({ ...guarded, isQuery: true })) : [];
+    if (action === "recompute") losses.push(...(await renamedInput(old!.definition, wanted, this.#live)));
     if (action === "create") losses.push(...(await deletedInput(wanted, this.#live)));
     const unordered = action === "create" || action === "recompute" ? await unorderedInput(wanted, this.#live) : [];
     let job = old;
-    if (mode === "run" && !isNew) await markProject(old!, wanted, guard);
+    if (mode === "run" && !isNew) await completeScript(old!, wanted, guard);
     if (mode !== "plan" && action === "retime") {
       await this.#jobs.retime(old!, noteOf(wanted), wanted.settings.checkpointIntervalMs);
       if (hasFailed) job = await this.#jobs.resume(old!);
@@ -257,7 +258,12 @@ export class MaterializedTables {
   /** Says what a new job could no longer read. Refuses that unless the user has agreed, or is asked by a plan. */
   async #losses(old: RunningJob, wanted: Omit<NewJob, "results">, guard: JobGuard | undefined): Promise<string[]> {
     if (noteOf(old.definition).isFull) return [];
-    const losses = await lateStarts({ ...wanted, results: null }, guard, this.#live);
+    const losses = await lateStarts(
+      { ...wanted, results: null },
+      guard,
+      this.#live,
+      await missingTopicsOf(wanted, this.#live),
+    );
     const isAccepted = this.#isOn(partialInputSetting) || applyModeOf(this.#live.session.state.settings) !== "off";
     if (losses.length === 0 || isAccepted) return losses;
     throw runError(

@@ -38,6 +38,8 @@ test.each([
   ["SELECT depot, SUM", "select /* all */ depot,\n SUM", "replace"],
   ["(depot STRING,", "(note STRING, depot STRING,", "replace"],
   ["'format' = 'json'", "'format' = 'json', 'properties.fetch.max.bytes' = '9999'", "replace"],
+  ["grams INT)", "grams INT, seen AS PROCTIME())", "replace"],
+  ["grams INT)", "kilos INT, grams AS kilos * 1000)", "the definition of scans"],
   ["'2 d'", "'1 d'", "replace"],
   ["'2 d'", "'3 d'", "may have removed state"],
   ["SET", "SET 'table.exec.sink.not-null-enforcer' = 'DROP'; SET", "not-null-enforcer' has changed"],
@@ -53,6 +55,13 @@ test.each([
 test("in a format without names, an unread column counts", async () => {
   const csv = script.replace("'format' = 'json'", "'format' = 'csv'");
   expect(await change(csv, csv.replace("(depot STRING,", "(note STRING, depot STRING,"))).toContain("of scans");
+});
+
+test("only the fields of a row that the query reads count", async () => {
+  const nested = script
+    .replace("grams INT)", "box ROW<grams INT>)")
+    .replace("grams FROM scans WHERE grams > 1", "box.grams AS grams FROM scans");
+  expect(await change(nested, nested.replace("ROW<", "ROW<colour STRING, "))).not.toContain("the definition of scans");
 });
 
 test("the stored script has the address that each table has taken from the session", async () => {

@@ -1,10 +1,12 @@
 // The one rule for changing a table that a query defines, wherever it is stored: the table keeps its state if the change
 // cannot affect its rows, and is computed again otherwise.
+
 import { isDeepStrictEqual } from "node:util";
 import { type Catalogs, defaultCatalogName, keyOf, pathText, runError } from "../catalog/catalogs.ts";
 import { withoutSecrets } from "../catalog/secret-options.ts";
 import type { CatalogTable, Column } from "../catalog/table.ts";
 import type { ConnectedTable } from "../connectors/connector.ts";
+import { usedFieldsOf } from "../jobs/read-fields.ts";
 import { inspectingHost } from "../jobs/runnable-plan.ts";
 import { changedScript, readJobScript } from "../jobs/stored-script.ts";
 import { SettingReader } from "../setting-reader.ts";
@@ -12,7 +14,7 @@ import { parseScript } from "../syntax/index.ts";
 import { nodesOf } from "../syntax/nodes.ts";
 import type { Statement } from "../syntax/statements.ts";
 import type { PlacedCall } from "../syntax/tree.ts";
-import { orNull, typeText } from "../types/index.ts";
+import { isInteger, isNumeric, orNull, type SqlType, typeText } from "../types/index.ts";
 import { isSameJob, isSameTable, type Definition as Job, whyNotInPlace } from "./job-change.ts";
 import { checkpointSetting } from "./live/freshness.ts";
 import type { LiveSession } from "./live/live-session.ts";
@@ -71,7 +73,8 @@ function withoutPace(job: Job, found: ReadonlySet<string>): Job {
 
 /** Says why the jobs may compute different rows from the same input. Null: they cannot. */
 function otherRowsReason(old: Job, wanted: Job, found: ReadonlySet<string>): string | null {
-  if (queryOf(old) !== queryOf(wanted)) return "its query has changed";
+  const query = queryOf(wanted);
+  if (queryOf(old) !== query) return "its query has changed";
   if (!isDeepStrictEqual(shapeOf(storedTableOf(old)), shapeOf(storedTableOf(wanted))))
     return "its columns have changed";
   const before = inputsOf(old);
@@ -79,7 +82,8 @@ function otherRowsReason(old: Job, wanted: Job, found: ReadonlySet<string>): str
     const name = keyOf(input.table.path);
     const earlier = before.filter(({ table }) => keyOf(table.path) === name);
     const isSame = found.has(name) ? hasSameTopic : isSameInput;
-    if (!earlier.some((each) => isSame(each, input))) return `the definition of ${input.table.path[2]} has changed`;
+    if (!earlier.some((each) => isSame(each, input, query)))
+      return `the definition of ${input.table.path[2]} has changed`;
   }
   return changedSettingOf(old, wanted) ?? changedFileOf(old, wanted);
 }
@@ -125,6 +129,8 @@ interface Input {
   readonly table: ConnectedTable;
   /** The columns that the job reads, as indexes of the table's. */
   readonly columns: readonly number[];
+  /** Whether results wait for its watermark. */
+  readonly isAwaited?: boolean;
 }
 
 function inputsOf({ plan }: Job): Input[] {
@@ -139,8 +145,31 @@ function inputsOf({ plan }: Job): Input[] {
   return [...sources, ...lookedUp];
 }
 
-const hasSameTopic = (one: Input, other: Input): boolean =>
-  ["connector", "topic"].every((name) => one.table.table.options.get(name) === other.table.table.options.get(name));
+/** The columns that the job reads, with the fields that it uses in place of a row. */
+function readTypesOf({ columns, table }: Input): Map<string, SqlType> {
+  const read = columns.map((at) => table.columns[at]!);
+  return new Map(
+    read.flatMap((column) => usedFieldsOf(column, column.use ?? "whole")).map(({ name, type }) => [name, type]),
+  );
+}
+
+/** Inferred types vary with the records. They count only if the old job would misread values of the new type. */
+function hasSameTopic(old: Input, wanted: Input): boolean {
+  const isSame = (name: string): boolean => old.table.table.options.get(name) === wanted.table.table.options.get(name);
+  const before = readTypesOf(old);
+  const isCovered = ([name, type]: [string, SqlType]): boolean => {
+    const earlier = before.get(name) ?? type;
+    if (isNumeric(type) && isNumeric(earlier)) return !isInteger(earlier) || isInteger(type);
+    return type.kind === earlier.kind || [type, earlier].some(({ kind }) => kind.startsWith("TIMESTAMP"));
+  };
+  return (
+    ["connector", "topic"].every(isSame) &&
+    startOf(old) === startOf(wanted) &&
+    [...readTypesOf(wanted)].every(isCovered)
+  );
+}
+
+const startOf = ({ table }: Input): string => table.table.options.get("scan.startup.mode") ?? "earliest-offset";
 
 /** Logins, addresses and tuning. `isSameTable` compares the addresses. */
 const neutralOption =
@@ -148,17 +177,26 @@ const neutralOption =
 /** In the other formats, a column's place counts, and so do the columns that the job does not read. */
 const formatByName = /(^|-)json$|-confluent$|^parquet$/;
 
-function isSameInput(one: Input, other: Input): boolean {
-  const meaningOf = ({ columns, table: connected }: Input): string => {
-    const { columns: declared, options, primaryKey, watermark } = connected.table;
-    const formats = [...options].filter(([name]) => /^(key\.|value\.)?format$/.test(name));
+function isSameInput(one: Input, other: Input, query: string): boolean {
+  const mayBeUsed = (name: string): boolean => query.includes(JSON.stringify(name)) || query.includes('"kind":"star"');
+  const meaningOf = (input: Input): string => {
+    const { columns: stored, table } = input.table;
+    const formats = [...table.options].filter(([name]) => /^(key\.|value\.)?format$/.test(name));
     const isByName = formats.every(([, format]) => formatByName.test(format));
-    const read = isByName ? columns.map((at) => connected.columns[at]!) : connected.columns;
+    const types = isByName ? [...readTypesOf(input)] : stored.map(({ name, type }) => [name, type] as const);
+    const computed = table.columns.filter(({ computed, name }) => computed !== undefined && mayBeUsed(name));
     return treeText([
-      read.map(({ metadata, name, type }) => [name, typeText(type), metadata]),
-      declared.flatMap(({ computed, name }) => (computed === undefined ? [] : [[name, computed]])),
-      [primaryKey?.columns, watermark],
-      [...withoutSecrets(options)].filter(([name]) => !neutralOption.test(name)).sort(),
+      types.map(([name, type]) => `${name} ${typeText(type)}`).sort(isByName ? undefined : () => 0),
+      input.columns.flatMap((at) => stored[at]!.metadata ?? []),
+      computed.map(({ computed, name }) => [name, computed]),
+      table.primaryKey?.columns,
+      input.isAwaited === true || /current_watermark/i.test(query)
+        ? [
+            table.watermark,
+            table.columns.filter(({ name }) => name === table.watermark?.column[0]).map(({ computed }) => computed),
+          ]
+        : null,
+      [...withoutSecrets(table.options)].filter(([name]) => !neutralOption.test(name)).sort(),
     ]);
   };
   return isSameTable(one.table, other.table) && meaningOf(one) === meaningOf(other);
@@ -187,7 +225,8 @@ export const fixedPartError = (path: readonly string[], obstacle: string, nextSt
 
 /** What would keep the topic of a keyed table from taking the new rows. Null: nothing. */
 export function topicObstacleOf(old: CatalogTable, wanted: CatalogTable): string | null {
-  const key = old.primaryKey!.columns;
+  const key = old.primaryKey?.columns;
+  if (key === undefined) return "its lack of a key";
   if (!isDeepStrictEqual(key, wanted.primaryKey?.columns)) return `its key (${key.join(", ")})`;
   const columns = wanted.columns.map(textOf);
   const lost = old.columns.map(textOf).find((column) => !columns.includes(column));

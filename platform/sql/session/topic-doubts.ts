@@ -1,10 +1,9 @@
 // Warns a new job of what its topics have or lack: the rows of an earlier writer, input that was deleted, and keys
 // whose order is not known.
 
-import { Admin, Consumer } from "@blumfeld/client";
+import { Admin } from "@blumfeld/client";
 import { sum } from "@blumfeld/core/base";
-import { growthSetting } from "@blumfeld/core/model";
-import { TopicSample } from "../catalog/topic-sample.ts";
+import { oldestRecords, unknownOrderWarnings } from "../catalog/unknown-order.ts";
 import type { ConnectedTable } from "../connectors/connector.ts";
 import {
   adminOptionsOf,
@@ -12,10 +11,9 @@ import {
   consumerOptionsOf,
   isWithoutOwnLogin,
 } from "../connectors/kafka/cluster-login.ts";
-import { growthsOf } from "../connectors/kafka/growth-order.ts";
-import { unknownGrowthOf } from "../connectors/kafka/unknown-growth.ts";
 import { TableOptions } from "../connectors/table-options.ts";
 import type { NewJob } from "../jobs/jobs.ts";
+import { readFieldsOf } from "../jobs/read-fields.ts";
 import { inspectingHost } from "../jobs/runnable-plan.ts";
 import type { LiveSession } from "./live/live-session.ts";
 
@@ -23,8 +21,6 @@ type Ports = Pick<LiveSession, "connectors" | "guard" | "logger">;
 
 /** A statement must not wait long for a warning. */
 const briefly = { timeoutMs: 2000 };
-const sampleMsMax = 5000;
-const sampleBytes = 64 * 1024;
 const nothing = { deletedCount: 0, keptCount: 0 };
 
 interface Access {
@@ -105,36 +101,59 @@ export async function deletedInput({ plan }: Pick<NewJob, "plan">, ports: Ports)
   return [...warnings];
 }
 
-/** Names the topics of a new job in which keys have changed their partition in a way that the job cannot follow. */
-export async function unorderedInput({ plan }: Pick<NewJob, "plan">, ports: Ports): Promise<string[]> {
-  const tables = plan.createJob(inspectingHost).sources.map(({ table }) => table);
-  const ofKafka = tables.filter(({ table }) => table.options.get("connector")?.endsWith("kafka"));
-  const lists = await Promise.all(ofKafka.map((table) => ask(table, ports, orderWarnings)));
-  return [...new Set(lists.flatMap((warnings) => warnings ?? []))];
+const kafkaSourcesOf = ({ plan }: Pick<NewJob, "plan">) =>
+  plan.createJob(inspectingHost).sources.filter(({ table }) => table.table.options.get("connector")?.endsWith("kafka"));
+
+async function ofEachSource(job: Pick<NewJob, "plan">, ports: Ports, use: (access: Access) => Promise<string[]>) {
+  const lists = await Promise.all(kafkaSourcesOf(job).map(({ table }) => ask(table, ports, use)));
+  return [...new Set(lists.flatMap((texts) => texts ?? []))];
 }
 
-async function orderWarnings({ admin, login, properties, topics }: Access): Promise<string[]> {
-  const divided = (await admin.describeTopics([...topics], briefly)).filter(({ partitions }) => partitions.length > 1);
-  if (divided.length === 0) return [];
-  const growths = await growthsOf(
-    admin,
-    divided.map(({ name }) => ({ topic: name, partition: 1 })),
+export const missingTopicsOf = (job: Pick<NewJob, "plan">, ports: Ports): Promise<string[]> =>
+  ofEachSource(job, ports, async ({ admin, topics }) => {
+    const described = await admin.describeTopics([...topics], briefly);
+    return described.filter(({ error }) => error?.code === "UNKNOWN_TOPIC_OR_PARTITION").map(({ name }) => name);
+  });
+
+/** Names the topics of a new job in which keys have changed their partition in a way that the job cannot follow. */
+export const unorderedInput = (job: Pick<NewJob, "plan">, ports: Ports): Promise<string[]> =>
+  ofEachSource(job, ports, ({ admin, login, properties, topics }) =>
+    unknownOrderWarnings(admin, consumerOptionsOf(properties, login), topics),
   );
-  const options = { ...consumerOptionsOf(properties, login), groupId: undefined, autoCommit: false };
-  await using consumer = new Consumer({ ...options, partitionBytesMax: sampleBytes });
-  const warnings: string[] = [];
-  for (const { name, partitions } of divided) {
-    const records = await (await TopicSample.open(consumer, name)).oldest(AbortSignal.timeout(sampleMsMax));
-    const keys = records.flatMap(({ key, partition }) => (key === null ? [] : { key: key as Buffer, partition }));
-    const growth = unknownGrowthOf(keys, partitions.length, growths.get(name) ?? []);
-    if (growth === null) continue;
-    const cure =
-      growth.earlierCounts === null
-        ? `To keep the order, read a copy that \`blum topic repartition\` has made.`
-        : `If it had ${growth.earlierCounts.join(" and then ")} partitions before, \`blum topic alter ${name} --set ${growthSetting}=${growth.earlierCounts}\` lets the job keep the order.`;
-    warnings.push(
-      `Keys of ${name} have changed their partition, and the order of their records is not known: another tool has added partitions, or the new number is not a multiple of the old one. A result such as LAST_VALUE may come from an older record. ${cure}`,
-    );
+
+/** Warns if a job reads one field of JSON records in place of another, and the oldest records have only the other. */
+export function renamedInput(old: Pick<NewJob, "plan">, wanted: Pick<NewJob, "plan">, ports: Ports): Promise<string[]> {
+  const before = new Map(Object.entries(readFieldsOf(kafkaSourcesOf(old))));
+  const after = new Map(Object.entries(readFieldsOf(kafkaSourcesOf(wanted))));
+  return ofEachSource(wanted, ports, async ({ login, properties, topics }) => {
+    const warnings: string[] = [];
+    for (const topic of topics) {
+      const dropped = before.get(topic)?.filter((path) => !after.get(topic)!.includes(path)) ?? [];
+      const added = after.get(topic)!.filter((path) => !before.get(topic)?.includes(path));
+      if (dropped.length === 0 || added.length === 0) continue;
+      const values = (await oldestRecords(consumerOptionsOf(properties, login), topic)).map(({ value }) =>
+        jsonOf(value),
+      );
+      const isRenamed = (from: string, to: string) => values.some((value) => has(value, from) && !has(value, to));
+      const from = dropped.find((path) => added.some((to) => isRenamed(path, to)));
+      const to = from && added.find((path) => isRenamed(from, path));
+      if (to !== undefined)
+        warnings.push(
+          `The oldest records of ${topic} have ${from}, which the query no longer reads, but not ${to}. If the field was renamed, the result loses their share. COALESCE(${to}, ${from}) reads both.`,
+        );
+    }
+    return warnings;
+  });
+}
+
+const has = (value: unknown, path: string): boolean =>
+  path.split(".").reduce((inner, name) => Object(inner)[name], value) !== undefined;
+
+/** Null for a record in another format. */
+function jsonOf(value: unknown): unknown {
+  try {
+    return JSON.parse(String(value));
+  } catch {
+    return null;
   }
-  return warnings;
 }

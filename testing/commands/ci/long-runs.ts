@@ -48,7 +48,7 @@ export const longRuns: readonly LongRun[] = [
       "platform/state",
       "apps/server",
     ],
-    sources: ["testing/commands/costs"],
+    sources: ["testing/commands/costs", "testing/commands/distance"],
     full: check("costs"),
   },
   {

@@ -1,10 +1,11 @@
 // One world: a machine with its users, the work that runs on it, and the orders that were acknowledged.
 import { once } from "node:events";
-import { existsSync, mkdtempSync, realpathSync } from "node:fs";
+import { existsSync, mkdtempSync, realpathSync, renameSync, writeFileSync } from "node:fs";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { MovingPeer } from "../../support/moving-peer.ts";
 import { type Evidence, judge, type Order, type Verdict } from "./judge.ts";
 import { Clocks, hourMs } from "./machine/clocks.ts";
 import { Machine } from "./machine/machine.ts";
@@ -54,6 +55,8 @@ export class World implements AsyncDisposable {
   readonly recoveries: [string, number][] = [];
   /** The parts that are not running. */
   readonly held = new Map<Part, Holding>();
+  /** The machines of outside systems, by their names. */
+  readonly peers = new Map<string, MovingPeer>();
   /** The parts that the running build does not have. */
   absentParts: readonly Part[] = [];
   partitionCount = 2;
@@ -261,6 +264,23 @@ export class World implements AsyncDisposable {
     await once(server.listen(0, "127.0.0.1"), "listening");
     this.atEnd(() => server.close());
     return `127.0.0.1:${(server.address() as AddressInfo).port}`;
+  }
+
+  /** Puts a machine that can vanish before an outside system. */
+  async namedPeer(serverPort: number): Promise<{ readonly host: string; readonly port: number }> {
+    const peer = await MovingPeer.start(serverPort);
+    this.atEnd(() => peer[Symbol.dispose]());
+    const host = `peer-${peer.port}.test`;
+    this.peers.set(host, peer);
+    this.publishAddresses();
+    return { host, port: peer.port };
+  }
+
+  publishAddresses(): void {
+    for (const [name, { address }] of this.peers) {
+      writeFileSync(join(this.folder, `${name}.new`), address);
+      renameSync(join(this.folder, `${name}.new`), join(this.folder, name));
+    }
   }
 
   atEnd(ending: () => unknown): void {

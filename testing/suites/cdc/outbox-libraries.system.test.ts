@@ -1,7 +1,4 @@
 // The client knows Drizzle, Kysely and Zod only by their shapes. This installs the real ones, and uses them on PostgreSQL.
-import { writeFileSync } from "node:fs";
-import { createRequire } from "node:module";
-import { join } from "node:path";
 import { type Database, drizzleDatabase, kyselyDatabase, Outbox, topic } from "@blumfeld/client";
 import { outboxRelayConfig } from "@blumfeld/operations/outbox-relay";
 import { startCluster } from "@blumfeld/testkit";
@@ -10,21 +7,15 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { PostgresRuns } from "../../commands/compat/cdc/postgres-runs.ts";
 import { databasePassword } from "../../commands/compat/connect/databases.ts";
 import { startWorker } from "../../commands/compat/connect/workers.ts";
-import { cached } from "../../commands/compat/runner/cache.ts";
 import { newFolder, patiently } from "../../commands/compat/standby/processes.ts";
-import { installMsMax, npmInstall } from "../../support/installed-packages.ts";
+import { installDatabaseLibraries } from "../../support/database-libraries.ts";
+import { installMsMax } from "../../support/installed-packages.ts";
 import { testDatabaseRuns } from "../client/database-runs.ts";
-
-const packages = ["drizzle-orm@0.45.4", "kysely@0.28.21", "zod@4.6.7", "pg@8.23.1"];
 
 let load: NodeJS.Require;
 let postgres: PostgresRuns;
 beforeAll(async () => {
-  const installed = await cached("database-libraries", packages.join(), async (folder) => {
-    writeFileSync(join(folder, "package.json"), '{ "private": true }\n');
-    await npmInstall(folder, packages);
-  });
-  load = createRequire(join(installed, "package.json"));
+  load = await installDatabaseLibraries();
   postgres = await PostgresRuns.start();
 }, installMsMax);
 afterAll(() => postgres?.close());

@@ -1,8 +1,10 @@
 // Lookup joins on a real PostgreSQL, which refuses a parameter that does not fit the type of its column.
+
 import { SqlEngine } from "@blumfeld/sql/session";
 import pg from "pg";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { databasePassword, startPostgresql } from "../../commands/compat/connect/databases.ts";
+import { startSite } from "../../commands/distance/database/site.ts";
 import { finalRows } from "../../support/sql-change-topics.ts";
 
 test("a key that is too large for the database's column has no match", async () => {
@@ -34,3 +36,40 @@ test("a key that is too large for the database's column has no match", async () 
     await client.end();
   }
 });
+
+test.each([
+  [
+    "postgresql",
+    "CREATE COLLATION loose (provider = icu, locale = 'und-u-ks-level2', deterministic = false)",
+    "COLLATE loose",
+  ],
+  ["mariadb", "DO 1", ""],
+] as const)(
+  "in a batch, %s decides which rows equal each key",
+  { timeout: 120_000 },
+  async (kind, first, collation) => {
+    await using site = await startSite(kind);
+    const ids = Array.from({ length: 130 }, (_, id) => id);
+    await site.query(first);
+    await site.query(`CREATE TABLE names (code varchar(9) ${collation}, id int)`);
+    await site.query(`INSERT INTO names VALUES ${ids.map((id) => `('c${id}', ${id})`)}, ('C7', 1000)`);
+    await site.query("CREATE TABLE probes (code varchar(9), id int)");
+    await site.query(`INSERT INTO probes VALUES ${ids.map((id) => `('c${id}', ${id})`)}, ('C8', 8), ('none', 9)`);
+    const engine = new SqlEngine({});
+    onTestFinished(() => engine.close());
+    const runner = engine.openRunner(new Map());
+    const { database, password, user } = site.login;
+    for (const table of ["names", "probes"])
+      await runner.execute(`CREATE TABLE ${table} (code STRING, id INT, arrival AS PROCTIME()) WITH ('connector' = 'jdbc',
+      'table-name' = '${table}', 'url' = 'jdbc:${kind}://127.0.0.1:${site.port}/${database}', 'username' = '${user}', 'password' = '${password}')`);
+    const joined = async (condition: string) =>
+      finalRows(
+        await runner.execute(
+          `SELECT p.code, n.id FROM probes AS p JOIN names FOR SYSTEM_TIME AS OF p.arrival AS n ON ${condition}`,
+        ),
+      );
+    const wanted = [...ids.map((id) => `c${id} | ${id}`), "C8 | 8"];
+    expect(await joined("p.code = n.code")).toEqual([...wanted, "c7 | 1000"].sort());
+    expect(await joined("p.code = n.code AND p.id = n.id")).toEqual(wanted.sort());
+  },
+);

@@ -19,6 +19,7 @@ export interface CommittedPlace extends Place {
   readonly offset: number;
   /** What a worker has told about itself in this commit. */
   readonly worker?: WorkerTopics;
+  readonly awaitsDatabase?: boolean;
 }
 
 interface GroupFigures {
@@ -217,7 +218,8 @@ export class GroupWatch {
               const place = this.#placeOf(topic, partition, offset);
               const parsed = parseCommitMetadata(metadata);
               if (parsed.kind !== "worker") return place;
-              return { ...place, worker: { outputs: parsed.outputs, deadLetter: parsed.deadLetter } };
+              const worker = { outputs: parsed.outputs, deadLetter: parsed.deadLetter };
+              return { ...place, worker, ...(hasWaitNote(metadata) && { awaitsDatabase: true }) };
             }),
         );
   }
@@ -257,7 +259,7 @@ export class GroupWatch {
     let done = 0;
     let lost = 0;
     let written = 0;
-    for (const { metadata, offset, partition, topic } of offsets) {
+    for (const { awaitsDatabase, offset, partition, topic } of offsets) {
       const end = this.#topics.offsets?.endOf(topic, partition);
       if (offset < 0 || end === undefined) continue;
       const first = this.#topics.offsets?.firstOf(topic, partition) ?? 0;
@@ -280,7 +282,7 @@ export class GroupWatch {
         behind: left,
         stillSinceMs: now.sinceMs,
         transaction: null,
-        awaitsDatabase: hasWaitNote(metadata),
+        awaitsDatabase,
       });
     }
     return { listed, offsets, behind, done, lost, written, behindPlaces };

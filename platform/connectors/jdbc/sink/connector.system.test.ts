@@ -1,5 +1,5 @@
 // Tests the JDBC sink's task with a stand-in for the database, which can lose the connection at any statement.
-import { schemaOf, struct } from "@blumfeld/connect";
+import { runSink, schemaOf, struct } from "@blumfeld/connect";
 import { recordMaker, startSink } from "@blumfeld/testing/support/connect/connector-lab.ts";
 import { expect, test, vi } from "vitest";
 import { type Column, DatabaseError, type Session, type SqlParameter } from "../dialect/dialect.ts";
@@ -67,4 +67,16 @@ test("nothing is inserted twice when a later record fails the task, and the next
   await using sink = await startSink(jdbcSink, config);
   await sink.put(records);
   expect(stored).toEqual([1, 2, 3, 4]);
+});
+
+test("a commit whose answer is lost raises a notice, because its records are inserted again", async () => {
+  const lost = [new DatabaseError("away", "the connection is lost", null)];
+  const run = async (sql: string) => (sql === "COMMIT" && lost.length > 0 ? Promise.reject(lost.pop()) : 1);
+  connect.mockResolvedValue({
+    columns: async () => [{ name: "n", kind: "int32", typeName: "integer" }],
+    run,
+    close: async () => {},
+  });
+  const { notices } = await runSink(jdbcSink, config, [{ value: { n: 1 }, valueSchema: schema }]);
+  expect(notices).toMatchObject([{ subject: "repeats", text: expect.stringContaining("commit of 1 record") }]);
 });

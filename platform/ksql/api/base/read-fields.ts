@@ -2,7 +2,16 @@
 import type { PersistentQuery } from "../../catalog/catalog.ts";
 import type { Source } from "../../catalog/source.ts";
 import { parseStatement } from "../../syntax/parse.ts";
-import { nodesOf, type Query } from "../../syntax/tree.ts";
+import type { Expression, Query } from "../../syntax/tree.ts";
+
+/** The columns that an expression names, each with the fields that it takes from them. */
+function referencesIn(
+  node: Expression,
+  fields: readonly string[] = [],
+): { qualifier: string | null; path: string[] }[] {
+  if (node.kind === "column") return [{ qualifier: node.source, path: [node.name, ...fields] }];
+  return node.args.flatMap((arg) => referencesIn(arg, node.kind === "field" ? [node.name, ...fields] : []));
+}
 
 /** By topic. A column without its source's name counts for each source that has one of this name. */
 export function fieldsOf(query: Query, sources: Pick<ReadonlyMap<string, Source>, "get">): Record<string, string[]> {
@@ -18,7 +27,7 @@ export function fieldsOf(query: Query, sources: Pick<ReadonlyMap<string, Source>
     ...partitionBy,
     having ?? [],
   ];
-  const named = expressions.flat().flatMap((expression) => nodesOf(expression));
+  const named = expressions.flat().flatMap((expression) => referencesIn(expression));
   const fields = new Map<string, string[]>();
   for (const { alias, name } of [from, ...joins.map(({ source }) => source)]) {
     const source = sources.get(name);
@@ -26,11 +35,12 @@ export function fieldsOf(query: Query, sources: Pick<ReadonlyMap<string, Source>
     const isOwn = (qualifier: string | null): boolean =>
       qualifier === null || qualifier === alias || qualifier === name;
     const takesAll = select.some((item) => item.kind === "all" && isOwn(item.source));
-    const isNamed = (column: string): boolean =>
-      column === source.timestamp?.column ||
-      named.some((node) => node.kind === "column" && node.name === column && isOwn(node.source));
-    const read = source.columns.filter((column) => column.part === "value" && (takesAll || isNamed(column.name)));
-    fields.set(source.topic, [...(fields.get(source.topic) ?? []), ...read.map((column) => column.name)]);
+    const pathsOf = (column: string): string[] =>
+      takesAll || column === source.timestamp?.column
+        ? [column]
+        : named.flatMap(({ path, qualifier }) => (path[0] === column && isOwn(qualifier) ? path.join(".") : []));
+    const read = source.columns.flatMap((column) => (column.part === "value" ? pathsOf(column.name) : []));
+    fields.set(source.topic, [...new Set([...(fields.get(source.topic) ?? []), ...read])]);
   }
   return Object.fromEntries(fields);
 }

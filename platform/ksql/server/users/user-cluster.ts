@@ -1,4 +1,5 @@
 // The cluster as one user sees it: topics for statements, the listings, and the offsets at which queries begin.
+
 import {
   type Admin,
   createTableTopic,
@@ -10,6 +11,7 @@ import { sleep, sum } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
 import type { RegistryClient } from "@blumfeld/registry/client";
 import { grantingStep, HttpError, type User } from "@blumfeld/service";
+import { unknownOrderWarnings } from "@blumfeld/sql/unknown-order";
 import type { GroupOffsets, ListedTopic } from "../../api/index.ts";
 import { refusal } from "../../base/errors.ts";
 import type { QuerySettings } from "../../base/query-settings.ts";
@@ -79,6 +81,10 @@ export class UserCluster implements Cluster {
     const admin = await this.#user.admin();
     // An earlier statement of the request may be about to create it.
     return (await topicExists(admin, topic)) ? offsetsOf(admin, topic, "earliest") : [];
+  }
+
+  async orderWarnings(topics: readonly string[]): Promise<string[]> {
+    return unknownOrderWarnings(await this.#user.admin(), await this.#user.clientOptions(), topics);
   }
 
   async hasRecords(topic: string): Promise<boolean> {

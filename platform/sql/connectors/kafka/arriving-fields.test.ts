@@ -35,8 +35,10 @@ function newJob() {
 
 test("a field that stops arriving has a notice until it returns, also across restarts", async () => {
   const start = newJob();
-  await start()(whole, 10);
   let read = start();
+  await read(renamed, 50);
+  await read(whole, 10);
+  read = start();
   expect([await read(renamed, 19), await read(renamed, 1)]).toEqual([null, "grams"]);
   read = start();
   expect([await read(renamed, 1), await read(whole, 1)]).toEqual(["grams", null]);

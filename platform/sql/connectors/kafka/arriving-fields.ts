@@ -43,7 +43,8 @@ class WatchedField {
   /** Times decide what is newer, because the older records of one partition may be read after the newer ones of another. */
   onValue(value: Value, timeMs: number): void {
     if (value === null) {
-      if (timeMs >= this.#lastMs && this.#gap++ === 0) this.#gapSinceMs = timeMs;
+      // The records from before the field was introduced say nothing about how regular it is.
+      if (this.count > 0 && timeMs >= this.#lastMs && this.#gap++ === 0) this.#gapSinceMs = timeMs;
       return;
     }
     this.count++;

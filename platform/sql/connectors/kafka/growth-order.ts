@@ -57,6 +57,20 @@ export class GrowthOrder {
     }
   }
 
+  /**
+   * Call this for each partition that a run opens. `parentCount` is set for one that has appeared since the job began,
+   * whichever tool has added it. The checkpoints remember that.
+   */
+  onOpened(place: TopicPartitionInput, parentCount: number | null): void {
+    const { host, notes } = this.#options;
+    const [countNote, timeNote] = [`parents/${splitName(place)}`, `added/${splitName(place)}`];
+    const mark = { parentCount: notes?.get(countNote) ?? parentCount ?? 0, timeMs: notes?.get(timeNote) ?? host.now() };
+    if (mark.parentCount === 0) return;
+    notes?.set(countNote, mark.parentCount);
+    notes?.set(timeNote, mark.timeMs);
+    this.learn(new Map([[place.topic, [mark]]]));
+  }
+
   /** The offset from which the partition's records have to wait. */
   limitOf(place: TopicPartitionInput): number {
     if (this.#growthOf(place) === undefined) return Number.POSITIVE_INFINITY;

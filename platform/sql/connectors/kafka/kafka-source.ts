@@ -9,7 +9,7 @@ import {
   type MessageBatch,
   type TopicPartitionInput,
 } from "@blumfeld/client";
-import { groupByTopic, OneAtATime, type TimerHandle, unlessAborted, within } from "@blumfeld/core/base";
+import { OneAtATime, type TimerHandle, unlessAborted, within } from "@blumfeld/core/base";
 import { SqlError } from "../../errors.ts";
 import { repeat } from "../../repeat.ts";
 import { type ConnectorHost, type Source, type SourceOutput, stepRowsMax } from "../connector.ts";
@@ -17,7 +17,7 @@ import type { Alignment } from "../watermark-options.ts";
 import { CatchUpWatch } from "./catch-up-watch.ts";
 import { adminOptionsOf, consumerOptionsOf } from "./cluster-login.ts";
 import { ClusterWatch } from "./cluster-watch.ts";
-import { GrowthOrder, type Growths, growthsOf } from "./growth-order.ts";
+import { GrowthOrder, growthsOf } from "./growth-order.ts";
 import { InputGaps } from "./input-gaps.ts";
 import { KafkaMarks } from "./kafka-marks.ts";
 import type { KafkaTableOptions } from "./kafka-options.ts";
@@ -28,6 +28,7 @@ import {
   isReadBy,
   type Offsets,
   offsetsAt,
+  parentCountOf,
   savedPlaces,
   savedText,
   splitName,
@@ -95,7 +96,6 @@ export class KafkaSource implements Source {
     this.#reader.useNotes?.(output.notes);
     const all = await unlessAborted(this.#firstPartitions(saved, admin, consumer), signal);
     let partitions = all.filter(isOwn);
-    let knownPartitions = all;
     order.learn(await unlessAborted(growthsOf(admin, all), signal));
     consumer.assign(await this.#begin(partitions, consumer, admin, output));
     this.#knownTopics = new Set(all.map(({ topic }) => topic));
@@ -105,13 +105,9 @@ export class KafkaSource implements Source {
     const warned = warnOfHistory(admin, this.#options, this.#host);
     const addPartitions = async (): Promise<void> => {
       const found = await this.#partitions(admin, consumer);
-      if (found.length > knownPartitions.length) {
-        order.learn(await growthsOf(admin, found));
-        order.learn(seenGrowths(knownPartitions, found, this.#host.now()));
-        knownPartitions = found;
-      }
       const known = new Set(partitions.map(splitName));
       const added = found.filter((each) => isOwn(each) && !known.has(splitName(each)));
+      order.learn(await growthsOf(admin, added));
       partitions = [...partitions, ...added];
       if (added.length > 0 && !signal.aborted)
         consumer.assign([...consumer.assignment(), ...(await this.#begin(added, consumer, admin, output))]);
@@ -388,6 +384,8 @@ export class KafkaSource implements Source {
       const offset = positions.get(split);
       if (typeof offset === "number") this.#read.set(split, { topic, partition, offset });
     }
+    const isKnown = (split: string): boolean => typeof positions.get(split) === "number" || this.#starts.has(split);
+    for (const place of partitions) this.#order.onOpened(place, parentCountOf(place, isKnown));
     const start = await this.#startsOf(partitions, (split) => positions.get(split) ?? null, consumer, admin);
     // Tells the job the start offset of each new partition before the first row. Otherwise, a job that restarts before the first row would determine the start
     // offsets again, and could miss records that were written in the meantime. All start offsets are passed on at once, so that no checkpoint has only some of
@@ -512,15 +510,4 @@ export class KafkaSource implements Source {
     );
     return found.flat();
   }
-}
-
-/** The growths between two lists of partitions, whichever tool has added them. */
-function seenGrowths(
-  before: readonly TopicPartitionInput[],
-  after: readonly TopicPartitionInput[],
-  timeMs: number,
-): Growths {
-  const later = groupByTopic(after);
-  const grown = [...groupByTopic(before)].filter(([topic, { length }]) => (later.get(topic)?.length ?? 0) > length);
-  return new Map(grown.map(([topic, { length }]) => [topic, [{ parentCount: length, timeMs }]]));
 }

@@ -36,6 +36,16 @@ export function familyCountsOf(
   return new Map(Array.from(groupByTopic(partitions), ([topic, own]) => [topic, countOf(topic, own)]));
 }
 
+/** For a new partition beside known ones: how many the topic had before it. Otherwise null. */
+export function parentCountOf(
+  { partition, topic }: TopicPartitionInput,
+  isKnown: (split: string) => boolean,
+): number | null {
+  for (let lower = partition; lower >= 0; lower--)
+    if (isKnown(splitName({ topic, partition: lower }))) return lower === partition ? null : lower + 1;
+  return null;
+}
+
 /** What a source stores with each checkpoint, and hands to its subtasks. */
 export interface SavedPlaces {
   /** The offsets at which the source ends. An empty map: it has no end. Null: it had not begun to read. */

@@ -162,14 +162,8 @@ export class TableJobs {
     return `${job.name} may not have all its rows yet. blum sql jobs shows the lag of its job.`;
   }
 
-  /** Whether a continuous job has not committed the results of its whole input in this process. */
   isFilling(job: RunningJob): boolean {
-    const { proofs, status } = job;
-    if (proofs === undefined || this.#filled.has(job) || proofs.report().proofs.length > 0) return false;
-    // Some connectors never prove how far they have read.
-    return (
-      proofs.obstacle?.state !== "unknown" || status.sources.some(({ pendingRecords }) => (pendingRecords ?? 0) > 0)
-    );
+    return !this.#filled.has(job) && job.isBehind;
   }
 
   /** Does what an idle job waits for: the next full refresh, or the rest of an interrupted DROP. */

@@ -6,6 +6,7 @@ import { diskEvents } from "./disks.ts";
 import type { WorldEvent } from "./event.ts";
 import { loadEvents } from "./loads.ts";
 import { loginEvents } from "./logins.ts";
+import { networkEvents } from "./network.ts";
 import { processEvents } from "./processes.ts";
 import { timeEvents } from "./time.ts";
 import { topicEvents } from "./topics.ts";
@@ -18,5 +19,6 @@ export const allEvents: readonly WorldEvent[] = [
   ...diskEvents,
   ...loadEvents,
   ...loginEvents,
+  ...networkEvents,
   ...disasterEvents,
 ];

@@ -1,4 +1,5 @@
 // Runs first in every process and thread of the world. It moves their clocks and timers as the file of `clocks.ts` says.
+import dns from "node:dns";
 import fs, {
   appendFileSync,
   existsSync,
@@ -90,6 +91,13 @@ function fsyncSync(descriptor: number): void {
   realSyncNow(descriptor);
   note();
 }
+// The names of outside systems lead to the addresses in a file of `world.ts`.
+dns.lookup = new Proxy(dns.lookup, {
+  apply(target, self, [name, ...rest]) {
+    const address = String(name).endsWith(".test") ? readFileSync(`${folder}/${name}`, "utf8") : name;
+    return Reflect.apply(target, self, [address, ...rest]);
+  },
+});
 Object.assign(fs, { fsync, fsyncSync, statSync });
 syncBuiltinESMExports();
 

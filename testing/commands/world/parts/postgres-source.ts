@@ -25,11 +25,12 @@ export const postgresSource: Part = {
     await world.users.createTopic(topic);
     const proxy = await ListenerProxy.listen(await freePort(), server.port);
     world.atEnd(() => proxy.close());
+    const { host, port } = await world.namedPeer(proxy.port);
     const connector = await startConnector(world, "admin", "postgres-source", {
       ...plainJson,
       "connector.class": "PostgresCdc",
-      "database.hostname": "127.0.0.1",
-      "database.port": `${proxy.port}`,
+      "database.hostname": host,
+      "database.port": `${port}`,
       "database.user": "postgres",
       "database.password": databasePassword,
       "database.dbname": "postgres",

@@ -25,14 +25,16 @@ async function startDatabase(world: World) {
   world.atEnd(() => client[Symbol.asyncDispose]());
   const proxy = await ListenerProxy.listen(await freePort(), server.port);
   world.atEnd(() => proxy.close());
-  return { client, proxy, url: `postgresql://shop:secret@127.0.0.1:${server.port}/shop` };
+  const [ofRelay, ofWorkers] = [await world.namedPeer(proxy.port), await world.namedPeer(server.port)];
+  const url = `postgresql://shop:secret@${ofWorkers.host}:${ofWorkers.port}/shop`;
+  return { client, proxy, relayAddress: `${ofRelay.host}:${ofRelay.port}`, url };
 }
 
 /** Applies the project with nothing changed but the relay's URL. */
-function deploy({ folder, machine }: World, databasePort: number, query = ""): Promise<void> {
+function deploy({ folder, machine }: World, databaseAddress: string, query = ""): Promise<void> {
   cpSync(join(machine.build, example), join(folder, "shop"), { recursive: true });
   const file = join(folder, "shop", "blum.yaml");
-  writeFileSync(file, readFileSync(file, "utf8").replace(/(?<=@127\.0\.0\.1).*/, `:${databasePort}/shop${query}`));
+  writeFileSync(file, readFileSync(file, "utf8").replace(/@127\.0\.0\.1.*/, `@${databaseAddress}/shop${query}`));
   return machine.site.mustBlum("apply", file);
 }
 
@@ -78,8 +80,8 @@ export const shop: Part = {
   hasOutsideInput: true,
   neededPath: example,
   async start(world) {
-    const { client, proxy, url } = await startDatabase(world);
-    await deploy(world, proxy.port);
+    const { client, proxy, relayAddress, url } = await startDatabase(world);
+    await deploy(world, relayAddress);
     const relay = controlsOf(world, "admin", "shop-outbox");
     const port = await freePort();
     const checkout = startWorker(world, "checkout", { DATABASE_URL: url, PORT: `${port}` });
@@ -112,9 +114,9 @@ export const shop: Part = {
       async repair({ held, isUnplanned }) {
         if (!isUnplanned || held.includes(shop.name)) return null;
         if (!/"FAILED".*resume=slot/.test(await relay.status())) return null;
-        await deploy(world, proxy.port, "?resume=slot");
+        await deploy(world, relayAddress, "?resume=slot");
         await settle(client);
-        await deploy(world, proxy.port);
+        await deploy(world, relayAddress);
         return "The relay has sent events that only the lost site had. It fails until it may continue after them.";
       },
     };
