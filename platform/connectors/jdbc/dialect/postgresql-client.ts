@@ -78,6 +78,9 @@ const workingQuery = `SELECT FROM pg_stat_activity WHERE usename = session_user 
   AND pid <> pg_backend_pid() AND (state = 'disabled' OR (state = 'active' AND wait_event IS DISTINCT FROM 'ClientRead'
   AND query_start < clock_timestamp() - interval '${workingSecondsMin} s')) LIMIT 1`;
 
+export const isAwaitingAnswer = (client: Client): boolean =>
+  (client as Client & { readonly readyForQuery?: boolean }).readyForQuery === false;
+
 function watchClient(client: Client, url: DatabaseUrl, { tls }: ClientChoices): void {
   const socket = client.connection.stream as Socket;
   // The kernel reports the end of a server on this machine.
@@ -85,7 +88,7 @@ function watchClient(client: Client, url: DatabaseUrl, { tls }: ClientChoices): 
   const lookup = sameAddress(socket);
   watchSilence({
     socket,
-    isWaiting: () => (client as Client & { readonly readyForQuery?: boolean }).readyForQuery === false,
+    isWaiting: () => isAwaitingAnswer(client),
     async isAtWork() {
       const asking = await openFirst(url, { options: { query_timeout: silenceMs }, ...(tls && { tls }) }, lookup);
       try {

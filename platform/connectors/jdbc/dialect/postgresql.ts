@@ -20,7 +20,7 @@ import {
   type TableFacts,
   type TableSearch,
 } from "./dialect.ts";
-import { openClient, refused } from "./postgresql-client.ts";
+import { isAwaitingAnswer, openClient, refused } from "./postgresql-client.ts";
 import { logicalName } from "./shared.ts";
 
 export function postgresql(url: DatabaseUrl): Dialect {
@@ -157,7 +157,7 @@ const limitIdleTransactions = `SELECT set_config(name, '${idleTransactionMsMax}'
   WHERE name = 'idle_in_transaction_session_timeout' AND setting = '0';`;
 
 async function connect(url: DatabaseUrl, purpose: Purpose | undefined): Promise<Session> {
-  const client = await openClient(url, { options: { pipeline: purpose === "sink" } });
+  const client = await openClient(url, { options: { pipeline: true } });
   try {
     const keepsZone = purpose === "sink" || /timezone/i.test(url.parameters.get("options") ?? "");
     const more = [keepsZone ? "" : "SET TimeZone = 'UTC';", purpose === "sink" ? limitIdleTransactions : ""];
@@ -217,6 +217,7 @@ FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
 WHERE c.relkind IN ('r', 'p', 'v', 'm', 'f') AND n.nspname NOT LIKE 'pg_toast%' ORDER BY n.nspname, c.relname`;
 
 class PostgresqlSession implements Session {
+  readonly isPipelined = true;
   readonly #client: Client;
   readonly #url: DatabaseUrl;
   /** The number of digits after the point in values of the type `money`. */
@@ -226,10 +227,6 @@ class PostgresqlSession implements Session {
     this.#moneyDigits = moneyDigits;
     this.#client = client;
     this.#url = url;
-  }
-
-  get isPipelined(): boolean {
-    return this.#client.pipeline;
   }
 
   async tables(search: TableSearch): Promise<FoundTable[]> {
@@ -281,12 +278,19 @@ class PostgresqlSession implements Session {
   }
 
   async open(sql: string, values: readonly SqlParameter[]): Promise<Cursor> {
-    await this.#query("BEGIN READ ONLY");
     try {
-      await this.#query(`DECLARE records NO SCROLL CURSOR FOR ${sql}`, values);
-      const { fields } = await this.#query("FETCH 0 FROM records");
+      const [, , { fields }] = await Promise.all([
+        this.#query("BEGIN READ ONLY"),
+        this.#query(`DECLARE records NO SCROLL CURSOR FOR ${sql}`, values),
+        this.#query("FETCH 0 FROM records"),
+      ]);
       const columns = columnsOf(fields, await this.#requiredPlaces(fields));
-      const fetch = async (max: number) => (await this.#rows(`FETCH ${Math.trunc(max)} FROM records`)).rows;
+      let isAtEnd = false;
+      const fetch = async (max: number): Promise<SqlValue[][]> => {
+        const rows = isAtEnd ? [] : (await this.#rows(`FETCH ${Math.trunc(max)} FROM records`)).rows;
+        isAtEnd = rows.length < Math.trunc(max);
+        return rows;
+      };
       return {
         columns,
         next: async (max) => converted(await fetch(max), columns, this.#moneyDigits),
@@ -334,6 +338,8 @@ class PostgresqlSession implements Session {
   }
 
   async close(): Promise<void> {
+    // With a pipeline, the driver would wait for the running statement.
+    if (isAwaitingAnswer(this.#client)) this.#client.connection.stream.destroy();
     await this.#client.end().catch(() => {});
   }
 }

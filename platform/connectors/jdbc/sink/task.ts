@@ -8,7 +8,7 @@ import {
   type SinkTaskContext,
   type TopicPartition,
 } from "@blumfeld/connect";
-import { counted, isUnavailable, sleep, withFailureClass } from "@blumfeld/core/base";
+import { counted, isUnavailable, sideBySide, sleep, withFailureClass } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
 import type { CopyContext } from "../../base/copy-watch.ts";
 import { DatabaseError, type Session } from "../dialect/dialect.ts";
@@ -119,7 +119,7 @@ export class JdbcSinkTask implements SinkTask {
     const { logger, report } = this.#context;
     if (report !== null || refused.every(({ record }) => this.#follower.skips(record)))
       await this.#follower.onRefused(refused.map(({ record }) => record));
-    for (const { error: reason, record } of refused) {
+    await sideBySide(refused, async ({ error: reason, record }) => {
       const error = this.#plan.hidesReasons
         ? new Error("the record is refused; trim.sensitive.log hides the reason")
         : reason;
@@ -128,7 +128,7 @@ export class JdbcSinkTask implements SinkTask {
       if (report !== null) await report(record, new Error(message, { cause: error }));
       else if (this.#follower.skips(record)) logger.warn({ error: message }, "a change was skipped");
       else throw new RecordFailure(message, { cause: error });
-    }
+    });
   }
 
   async #disconnect(): Promise<void> {
