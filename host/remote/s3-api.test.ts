@@ -5,6 +5,7 @@ import { failureClassOf, isUnavailable } from "@blumfeld/core/base";
 import { bytesSource } from "@blumfeld/core/tiering";
 import { startHttpServer } from "@blumfeld/testing/support/http-server.ts";
 import { expect, onTestFinished, test } from "vitest";
+import { readBody } from "../http/index.ts";
 import { S3Objects, S3Storage } from "./index.ts";
 import { S3Connection, s3FailureClass } from "./s3-connection.ts";
 
@@ -90,4 +91,42 @@ test("credentials that cannot be renewed are an outage, unless there have never 
   await connection.run("read", "k", async () => {});
   expect(await isOutage()).toBe(true);
   connection.close();
+});
+
+/** Serves `texts` in turn as the object. Each response ends after as many bytes as `sentCounts` has for it. */
+async function breaking(sentCounts: number[], { texts = ["abcdefgh"], hasRanges = true } = {}) {
+  const ranges: unknown[] = [];
+  const clients = await bucket(({ headers, socket }, response) => {
+    const text = texts[ranges.length] ?? texts[0]!;
+    const sentCount = sentCounts[ranges.length];
+    ranges.push(headers.range);
+    const [, first = 0, last = 99] = (hasRanges && /(\d+)-(\d+)?/.exec(headers.range ?? "")) || [];
+    const part = text.slice(Number(first), Number(last) + 1);
+    response.writeHead(200, { etag: text, "content-length": part.length }).flushHeaders();
+    if (sentCount === undefined) response.end(part);
+    else response.write(part.slice(0, sentCount), () => socket.end());
+  });
+  return { ...clients, ranges, text: async () => String(await readBody(clients.objects.read("a"), { bytesMax: 99 })) };
+}
+
+test("a download continues where it broke off, as long as it makes progress", async () => {
+  const whole = await breaking([1, 1, 0, 1, 1, 1]);
+  expect(await whole.text()).toBe("abcdefgh");
+  expect(whole.ranges).toEqual([undefined, ...[1, 2, 2, 3, 4, 5].map((start) => `bytes=${start}-`)]);
+  const part = await breaking([1]);
+  const target = Buffer.alloc(4);
+  expect([await part.storage.read("a", target, 2), String(target)]).toEqual([4, "cdef"]);
+  expect(part.ranges).toEqual(["bytes=2-5", "bytes=3-5"]);
+  expect(String(await (await breaking([3])).storage.readWhole("a", 8))).toBe("abcdefgh");
+});
+
+test.each([
+  [[0, 0, 0, 0], {}, "broke off 4 times in a row"],
+  [[2], { texts: ["abcdefgh", "ABCDEFGH"] }, "the object had changed"],
+  [[2], { hasRanges: false }, "did not send the rest"],
+])("a download that ends after %j bytes with %j is an outage", async (sentCounts, options, reason) => {
+  await expect((await breaking(sentCounts, options)).text()).rejects.toMatchObject({
+    message: expect.stringContaining(reason),
+    failureClass: "unavailable",
+  });
 });

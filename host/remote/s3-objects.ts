@@ -1,7 +1,7 @@
 // Writes objects to a bucket, whole or in parts, lists them, and reads them from any position. Used by connectors. An object that is written in parts appears
 // when its upload is completed, and not before.
-import type { Readable } from "node:stream";
 import { S3Connection, type S3Place } from "./s3-connection.ts";
+import { download } from "./s3-download.ts";
 
 export interface S3Listed {
   readonly key: string;
@@ -101,27 +101,17 @@ export class S3Objects {
   }
 
   /** The bytes of an object from a position on, up to `end`. A caller that stops reading early must end the iteration, because that closes the connection. */
-  async *read(key: string, position = 0, end?: number): AsyncGenerator<Buffer, void, undefined> {
-    const body = await this.connection.run("read", key, async ({ client, library, stop }) => {
-      const range =
-        position === 0 && end === undefined ? {} : { Range: `bytes=${position}-${end === undefined ? "" : end - 1}` };
-      const command = new library.GetObjectCommand({ ...this.connection.named(key), ...range });
-      const { Body, ContentLength, ContentType, ETag } = await client.send(command, { abortSignal: stop.signal });
-      try {
+  read(key: string, position = 0, end?: number): AsyncGenerator<Buffer, void, undefined> {
+    return download(this.connection, {
+      key,
+      position,
+      end,
+      check: async ({ ContentLength, ContentType, ETag }) => {
         if (ETag === undefined && ContentLength !== undefined && end === undefined)
           await this.expectStored(key, position + ContentLength);
         else if (ETag === undefined && ContentType?.includes("html") === true) throw foreignAnswer();
-      } catch (error) {
-        (Body as Readable).destroy();
-        throw error;
-      }
-      return Body as Readable;
+      },
     });
-    try {
-      for await (const chunk of body) yield chunk as Buffer;
-    } finally {
-      body.destroy();
-    }
   }
 
   remove(key: string): Promise<void> {

@@ -3,14 +3,17 @@
 // again.
 
 import { Readable } from "node:stream";
-import { backoffMs, errorMessage, mebibyte, onAbort, sleep } from "@blumfeld/core/base";
+import { backoffMs, errorMessage, mebibyte, sideBySide, sleep } from "@blumfeld/core/base";
 import { type RemoteSource, type RemoteStorage, RemoteStorageError } from "@blumfeld/core/tiering";
 import { systemTimers } from "../process/system-timers.ts";
 import { S3Connection, type S3Operation, type S3Place, s3AttemptsMax, s3FailureClass } from "./s3-connection.ts";
+import { download } from "./s3-download.ts";
 
 /** The wait before an upload's first retry. Each later wait is four times as long. */
 const uploadPauseMs = 250;
 const sendPieceBytes = mebibyte;
+/** Leaves most of the connections to uploads and reads, for which producers and consumers wait. */
+const removalsMax = 16;
 
 export class S3Storage implements RemoteStorage {
   readonly place: string;
@@ -95,54 +98,41 @@ export class S3Storage implements RemoteStorage {
     }
   }
 
-  read(key: string, target: Buffer, position: number, signal?: AbortSignal): Promise<number> {
-    return this.connection.run("read", key, async ({ client, library, stop }) => {
-      const { freeChunk } = await import("./lean-reads.ts");
-      signal?.throwIfAborted();
-      const forget = signal && onAbort(signal, () => stop.abort(signal.reason));
-      const Range = `bytes=${position}-${position + target.length - 1}`;
-      const { Body } = await client.send(new library.GetObjectCommand({ ...this.connection.named(key), Range }), {
-        abortSignal: stop.signal,
-      });
-      let at = 0;
-      for await (const chunk of Body as Readable) {
-        // A server without support for ranges sends the whole object, which is longer than the requested part. That is an error.
-        if (at + (chunk as Buffer).length > target.length)
-          throw new RemoteStorageError(
-            `${this.place}${key}: the storage returned more than the ${target.length} bytes that were requested`,
-          );
-        at += (chunk as Buffer).copy(target, at);
-        freeChunk(chunk);
-      }
-      forget?.();
-      return at;
-    });
+  async read(key: string, target: Buffer, position: number, signal?: AbortSignal): Promise<number> {
+    const { freeChunk } = await import("./lean-reads.ts");
+    let at = 0;
+    for await (const chunk of download(this.connection, { key, position, end: position + target.length, signal })) {
+      // A server without support for ranges sends the whole object, which is longer than the requested part. That is an error.
+      if (at + chunk.length > target.length)
+        throw new RemoteStorageError(
+          `${this.place}${key}: the storage returned more than the ${target.length} bytes that were requested`,
+        );
+      at += chunk.copy(target, at);
+      freeChunk(chunk);
+    }
+    return at;
   }
 
-  readWhole(key: string, bytesMax: number): Promise<Buffer> {
-    return this.connection.run("read", key, async ({ client, library, stop }) => {
-      const { freeChunk } = await import("./lean-reads.ts");
-      const { Body } = await client.send(new library.GetObjectCommand(this.connection.named(key)), {
-        abortSignal: stop.signal,
-      });
-      const chunks: Buffer[] = [];
-      let bytes = 0;
-      for await (const chunk of Body as Readable) {
-        bytes += (chunk as Buffer).length;
-        if (bytes > bytesMax) throw new RemoteStorageError(`${this.place}${key} is larger than ${bytesMax} bytes`);
-        chunks.push(Buffer.from(chunk));
-        freeChunk(chunk);
-      }
-      return Buffer.concat(chunks);
-    });
+  async readWhole(key: string, bytesMax: number): Promise<Buffer> {
+    const { freeChunk } = await import("./lean-reads.ts");
+    const chunks: Buffer[] = [];
+    let bytes = 0;
+    for await (const chunk of download(this.connection, { key })) {
+      bytes += chunk.length;
+      if (bytes > bytesMax) throw new RemoteStorageError(`${this.place}${key} is larger than ${bytesMax} bytes`);
+      chunks.push(Buffer.from(chunk));
+      freeChunk(chunk);
+    }
+    return Buffer.concat(chunks);
   }
 
   async remove(keys: readonly string[]): Promise<void> {
+    const remove = (key: string): Promise<unknown> =>
+      this.connection.run("remove", key, ({ client, library, stop }) =>
+        client.send(new library.DeleteObjectCommand(this.connection.named(key)), { abortSignal: stop.signal }),
+      );
     // One request per key, since not every server supports deleting several in one.
-    for (const key of keys)
-      await this.connection.run("remove", key, async ({ client, library, stop }) => {
-        await client.send(new library.DeleteObjectCommand(this.connection.named(key)), { abortSignal: stop.signal });
-      });
+    await sideBySide(keys, remove, { countMax: removalsMax });
   }
 
   async *list(folder: string): ReturnType<RemoteStorage["list"]> {

@@ -16,6 +16,8 @@ export class BucketDouble {
   fault: (request: string, range?: string) => "refused" | "lost" | "half" | "page" | null = () => null;
   /** Without the permission to list, S3 also denies the read of a missing object. */
   mayList = true;
+  /** How many requests have come. */
+  callCount = 0;
   readonly #modified = new Map<string, string>();
   #server!: TestServer;
   #uploadCount = 0;
@@ -25,6 +27,7 @@ export class BucketDouble {
   static async start(): Promise<BucketDouble> {
     const double = new BucketDouble();
     double.#server = await startHttpServer((request, response, sent) => {
+      double.callCount++;
       const fault = double.fault(`${request.method} ${request.url}`, request.headers.range);
       if (fault === "refused") return void response.writeHead(500).end("<Error><Code>InternalError</Code></Error>");
       if (fault === "page")
@@ -38,6 +41,10 @@ export class BucketDouble {
       else response.writeHead(status, headers).end(body);
     });
     return double;
+  }
+
+  get url(): string {
+    return this.#server.url;
   }
 
   /** The settings with which the S3 connectors find this bucket. */
@@ -65,6 +72,8 @@ export class BucketDouble {
     }
     if (upload !== null) return this.#part(method!, key, upload, Number(query.get("partNumber")), body);
     if (method === "PUT" && query.has("tagging")) this.tags.set(key, body.toString());
+    else if (method === "PUT" && headers["if-none-match"] === "*" && this.objects.has(key))
+      return { status: 412, body: "<Error><Code>PreconditionFailed</Code></Error>" };
     else if (method === "PUT") {
       this.objects.set(key, body);
       this.#modified.set(key, new Date().toUTCString());
@@ -78,7 +87,10 @@ export class BucketDouble {
       const found = this.objects.get(key);
       if (found === undefined) return { status: 404, body: "<Error><Code>NoSuchKey</Code></Error>" };
       const [, first = 0, last = found.length - 1] = /bytes=(\d+)-(\d+)?/.exec(headers.range ?? "") ?? [];
-      return { body: found.subarray(Number(first), Number(last) + 1) };
+      const part = found.subarray(Number(first), Number(last) + 1);
+      if (headers.range === undefined) return { body: part };
+      const range = `bytes ${first}-${Number(first) + part.length - 1}/${found.length}`;
+      return { status: 206, body: part, headers: { "content-range": range } };
     } else if (method === "DELETE") this.objects.delete(key);
     return {};
   }
