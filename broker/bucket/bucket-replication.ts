@@ -2,13 +2,16 @@
 // Leaders upload new records and send pointers to them; followers read the bucket and write ordinary logs. A broker
 // without remote storage has none of this.
 
-import { expiryNowMs, housekeepingMs, sleep } from "@blumfeld/core/base";
+import { expiryNowMs, housekeepingMs, sideBySide, sleep } from "@blumfeld/core/base";
 import { hourMs } from "@blumfeld/core/java";
 import { isReplicatedViaBucket } from "@blumfeld/core/model/settings";
 import { HeldBackProducers } from "./held-back-producers.ts";
 import { type BucketOptions, type BucketParts, bucketParts } from "./parts.ts";
 import { PointerReads } from "./pointer-reads.ts";
 import { Shipper } from "./shipper.ts";
+
+/** Leaves most of the connections to the uploads, for which producers wait. */
+const sweptAtOnce = 16;
 
 export class BucketReplication {
   readonly shipper: Shipper;
@@ -70,6 +73,9 @@ export class BucketReplication {
    */
   private async sweep(): Promise<void> {
     const { clock, closing, image, keepMs, logger, nodeId, ownership, root, storage, timers } = this.parts;
+    const removeIfOld = async ({ key, modifiedMs }: { key: string; modifiedMs: number }): Promise<void> => {
+      if (modifiedMs < expiryNowMs(clock) - keepMs) await storage.remove([key]);
+    };
     this.isSweeping = true;
     for (let pauseMs = keepMs; ; pauseMs = hourMs) {
       await sleep(timers, housekeepingMs(timers, pauseMs), closing.signal);
@@ -78,8 +84,7 @@ export class BucketReplication {
       const hasLowerBroker = [...image().brokers].some(([id, { fenced }]) => id < nodeId && !fenced);
       if (hasLowerBroker) continue;
       try {
-        for await (const { key, modifiedMs } of storage.list(root))
-          if (modifiedMs < expiryNowMs(clock) - keepMs) await storage.remove([key]);
+        await sideBySide(storage.list(root), removeIfOld, { countMax: sweptAtOnce });
       } catch (error) {
         if (!closing.signal.aborted)
           logger.warn({ error: String(error) }, `old objects below ${root} were not deleted`);

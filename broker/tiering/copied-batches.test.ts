@@ -1,7 +1,7 @@
 // Tests that a repair gets only sound batches of this log's history from remote storage.
 import { uuidZero } from "@blumfeld/core/base";
 import { iterateBatches, offsetOf, RecordBatchBuilder } from "@blumfeld/core/model";
-import { type RemoteSearch, RemoteStorageError } from "@blumfeld/core/tiering";
+import { type RemoteSearch, RemoteStorageError, remotePieceBytes } from "@blumfeld/core/tiering";
 import { expect, test } from "vitest";
 import { copiedBatches } from "./copied-batches.ts";
 
@@ -27,8 +27,11 @@ async function read(batches: Buffer[], sharedEnd = 4, failure?: Error): Promise<
   const run = async <Found>(search: RemoteSearch<Found>): Promise<Found> => {
     if (failure !== undefined) throw failure;
     let step = search.next();
-    while (step.done !== true)
-      step = search.next(step.value.suffix === ".log" ? logs[step.value.segment.startOffset / 2]! : Buffer.alloc(0));
+    while (step.done !== true) {
+      const { piece, segment, suffix } = step.value;
+      const file = suffix === ".log" ? logs[segment.startOffset / 2]! : Buffer.alloc(0);
+      step = search.next(file.subarray(piece * remotePieceBytes, (piece + 1) * remotePieceBytes));
+    }
     return step.value;
   };
   const parts = { files: { run }, metadata: { segmentsOf: () => ({ find }) as never } };

@@ -12,11 +12,12 @@ import {
   rebuiltIndex,
   remoteKey,
   remotePieceBytes,
+  remoteRangeBytesMax,
+  thinnedIndex,
 } from "@blumfeld/core/tiering";
 import { RemoteCache, RemoteReadQueue } from "./remote-cache.ts";
+import { RemoteRecords } from "./remote-records.ts";
 
-/** How many bytes of records from remote storage are cached for all fetches together. Includes records that were read before a fetch needs them. */
-export const remoteRecordBytesMax = 64 * mebibyte;
 /**
  * How many bytes of indexes are cached. The setting remote.log.index.file.cache.total.size.bytes can lower this limit but not raise it: it is meant for files
  * on disk, as in Kafka's brokers, and this cache is in memory.
@@ -24,6 +25,9 @@ export const remoteRecordBytesMax = 64 * mebibyte;
 export const remoteIndexBytesMax = 64 * mebibyte;
 /** The largest index file or producer snapshot that is read from remote storage. */
 export const remoteIndexFileBytesMax = 256 * mebibyte;
+/** A larger offset index is thinned, so that those of 100 full segments fit into the cache. */
+const wholeIndexBytesMax = 256 * 1024;
+export const thinnedIntervalBytes = 32 * 1024;
 
 export interface RemoteFilesParts {
   readonly storage: RemoteStorage;
@@ -38,7 +42,7 @@ export interface RemoteFilesParts {
 
 export class RemoteFiles {
   readonly queue: RemoteReadQueue;
-  readonly records: RemoteCache;
+  readonly records: RemoteRecords;
   readonly indexes: RemoteCache;
   private readonly parts: RemoteFilesParts;
 
@@ -50,19 +54,28 @@ export class RemoteFiles {
       waitingMax: () => settings.get("remote.log.reader.max.pending.tasks"),
     });
     const retryMs = (): number => settings.get("remote.log.manager.task.retry.backoff.ms");
-    this.records = new RemoteCache(this.queue, clock, { retryMs, bytesMax: () => remoteRecordBytesMax });
+    this.records = new RemoteRecords({
+      queue: this.queue,
+      clock,
+      retryMs,
+      download: (...range) => this.download(...range),
+    });
     this.indexes = new RemoteCache(this.queue, clock, {
       retryMs,
       bytesMax: () => Math.min(remoteIndexBytesMax, settings.get("remote.log.index.file.cache.total.size.bytes")),
     });
   }
 
-  peek(need: RemoteNeed): Buffer | "failed" | null {
-    return this.cacheOf(need).peek(keyOf(need));
+  /** `isAwaited`: whether a fetch needs the records, and will tell `records` when it has passed them. */
+  peek(need: RemoteNeed, isAwaited = true): Buffer | "failed" | null {
+    const { piece, segment, suffix } = need;
+    return suffix === ".log" ? this.records.peek(segment, piece, isAwaited) : this.indexes.peek(keyOf(need));
   }
 
-  load(need: RemoteNeed): Promise<Buffer> {
-    return this.cacheOf(need).load(keyOf(need), () => this.read(need));
+  load(need: RemoteNeed, isAwaited = true): Promise<Buffer> {
+    const { piece, segment, suffix } = need;
+    if (suffix === ".log") return this.records.load(segment, piece, isAwaited);
+    return this.indexes.load(keyOf(need), () => this.readIndex(segment, suffix));
   }
 
   /**
@@ -72,8 +85,8 @@ export class RemoteFiles {
   async run<Found>(search: RemoteSearch<Found>): Promise<Found> {
     for (let step = search.next(); ; ) {
       if (step.done === true) return step.value;
-      const ready = this.peek(step.value);
-      step = search.next(Buffer.isBuffer(ready) ? ready : await this.load(step.value));
+      const ready = this.peek(step.value, false);
+      step = search.next(Buffer.isBuffer(ready) ? ready : await this.load(step.value, false));
     }
   }
 
@@ -91,16 +104,10 @@ export class RemoteFiles {
     }
   }
 
-  private cacheOf({ suffix }: RemoteNeed): RemoteCache {
-    return suffix === ".log" ? this.records : this.indexes;
-  }
-
-  private async read({ piece, segment, suffix }: RemoteNeed): Promise<Buffer> {
+  private async download(segment: RemoteSegment, position: number, length: number): Promise<Buffer> {
     const { closing, fetchedBytes, pace, storage } = this.parts;
-    const key = remoteKey(segment, suffix);
-    if (suffix !== ".log") return this.readIndex(segment, suffix);
-    const position = piece * remotePieceBytes;
-    const target = Buffer.allocUnsafeSlow(pieceBytesOf(segment, piece));
+    const key = remoteKey(segment, ".log");
+    const target = Buffer.allocUnsafeSlow(length);
     await pace(target.length, closing);
     const count = await storage.read(key, target, position);
     fetchedBytes.add(count);
@@ -110,7 +117,10 @@ export class RemoteFiles {
   /** The records are all that is needed to search a segment, so a lost index only makes the search slower. */
   private async readIndex(segment: RemoteSegment, suffix: RemoteFileSuffix): Promise<Buffer> {
     try {
-      return await this.parts.storage.readWhole(remoteKey(segment, suffix), remoteIndexFileBytesMax);
+      const index = await this.parts.storage.readWhole(remoteKey(segment, suffix), remoteIndexFileBytesMax);
+      return suffix === ".index" && index.length > wholeIndexBytesMax
+        ? thinnedIndex(index, thinnedIntervalBytes)
+        : index;
     } catch (error) {
       if (!(error instanceof RemoteStorageError && error.isMissing)) throw error;
       if (suffix === ".timeindex") return Buffer.alloc(0);
@@ -122,19 +132,20 @@ export class RemoteFiles {
   /** Reads past the cache and its queue, because this read already holds a turn there. */
   private async rebuildIndex(segment: RemoteSegment): Promise<Buffer> {
     const search = rebuiltIndex(segment);
-    let last: { readonly piece: number; readonly bytes: Buffer } | null = null;
-    for (let step = search.next(); ; step = search.next(last.bytes)) {
+    let start = Number.NEGATIVE_INFINITY;
+    let bytes: Buffer = Buffer.alloc(0);
+    for (let step = search.next(); ; ) {
       if (step.done === true) return step.value;
-      const { piece } = step.value;
-      if (last === null || last.piece !== piece) last = { piece, bytes: await this.read(step.value) };
+      const position = step.value.piece * remotePieceBytes;
+      if (position >= start + remoteRangeBytesMax) {
+        start = position;
+        bytes = await this.download(segment, start, Math.min(remoteRangeBytesMax, segment.sizeBytes - start));
+      }
+      step = search.next(bytes.subarray(position - start, position - start + remotePieceBytes));
     }
   }
 }
 
-function pieceBytesOf({ sizeBytes }: RemoteSegment, piece: number): number {
-  return Math.max(0, Math.min(remotePieceBytes, sizeBytes - piece * remotePieceBytes));
-}
-
-function keyOf({ piece, segment, suffix }: RemoteNeed): string {
-  return `${segment.id}${suffix}${piece}`;
+function keyOf({ segment, suffix }: RemoteNeed): string {
+  return `${segment.id}${suffix}`;
 }

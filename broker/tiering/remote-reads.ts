@@ -1,6 +1,6 @@
 // Serves fetches of records that are only in remote storage (KIP-405). A fetch gets the bytes that are in memory, without waiting. For the rest, this class
-// starts a read and the fetch waits. When the bytes have arrived, the partition wakes the fetch. Reads ahead in the same segment.
-import type { Timers } from "@blumfeld/core/base";
+// starts a read and the fetch waits. When the bytes have arrived, the partition wakes the fetch. It also reads ahead.
+import { RecentMap, type Timers } from "@blumfeld/core/base";
 import { DamagedSegment, type LogSlice, type PartitionLog, type ReadOptions } from "@blumfeld/core/log";
 import { decodeProducerSnapshotEntries } from "@blumfeld/core/log/inspect";
 import { type Offset, type ProducerId, RecordBatchBuilder } from "@blumfeld/core/model";
@@ -10,6 +10,7 @@ import {
   abortedWithin,
   findBatch,
   indexOf,
+  type RemoteBatch,
   type RemoteNeed,
   type RemoteSearch,
   type RemoteSegment,
@@ -20,11 +21,14 @@ import {
 } from "@blumfeld/core/tiering";
 import type { Partition } from "../partition/partition.ts";
 import type { RemoteReadOutcome } from "../partition/partition-remote.ts";
-import type { RemoteFiles } from "./remote-files.ts";
+import { type RemoteFiles, thinnedIntervalBytes } from "./remote-files.ts";
 import type { RemoteLogMetadata } from "./remote-log-metadata.ts";
 
-/** How many further pieces of a segment are read in advance, before any fetch needs them. */
-const piecesAhead = 2;
+/** How many downloads are made in advance, before any fetch needs them. */
+const rangesAhead = 2;
+/** The search for a partition's next batch begins at an entry of the index, which may be this far back. */
+const searchedBackBytes = 2 * thinnedIntervalBytes;
+const foundBatchesMax = 4096;
 /**
  * A fetch may have to wait for the metadata of remote segments, or for room in the queue of remote reads. No event says when this wait is over, so the fetch is
  * woken after this time and tries again.
@@ -41,6 +45,13 @@ export interface RemoteReadsParts {
 export class RemoteReads {
   private readonly parts: RemoteReadsParts;
   private readonly wokenLater = new Set<Partition>();
+  /**
+   * The pieces that wake their partition when they arrive. A woken fetch asks for all its partitions again, so without
+   * this, each arrival would double the number of wake-ups.
+   */
+  private readonly waking = new Set<string>();
+  /** A fetch that has to wait asks for its offset again. By then the earlier records, at which the search began, may be evicted. */
+  private readonly foundBatches = new RecentMap<string, RemoteBatch>(foundBatchesMax);
 
   constructor(parts: RemoteReadsParts) {
     this.parts = parts;
@@ -87,11 +98,13 @@ export class RemoteReads {
     wanted: { from: Offset; upTo: number; options: ReadOptions; isReadCommitted: boolean },
   ): RemoteSearch<LogSlice | null> {
     const { from, isReadCommitted, options, upTo } = wanted;
-    const first = yield* findBatch(segment, from);
+    const first = yield* this.batchWith(segment, from);
     if (first === null || first.baseOffset >= upTo) return null;
-    const last = upTo >= segment.endOffset ? null : yield* findBatch(segment, upTo);
+    const last = upTo >= segment.endOffset ? null : yield* this.batchWith(segment, upTo);
     const end = last?.position ?? segment.sizeBytes;
     const room = options.minOneBatch ? Math.max(options.bytesMax, first.sizeBytes) : options.bytesMax;
+    const { records } = this.parts.files;
+    records.pass(segment, first.position - searchedBackBytes);
     const pieces: Buffer[] = [];
     const firstPiece = Math.floor(first.position / remotePieceBytes);
     let readEnd = first.position;
@@ -104,10 +117,13 @@ export class RemoteReads {
       if (!Buffer.isBuffer(ready)) break;
       pieces.push(ready);
       readEnd = piece * remotePieceBytes + ready.length;
+      if (ready.length < remotePieceBytes) break;
     }
-    this.readAhead(segment, firstPiece + pieces.length);
+    this.readAhead(segment, firstPiece + Math.max(0, pieces.length - 1), remote, log);
     const aborted = isReadCommitted ? yield* abortedOf(segment, remote, log, from) : [];
     const sizeBytes = Math.min(room, end - first.position, readEnd - first.position);
+    // The next fetch goes to another segment.
+    if (first.position + sizeBytes === end) records.pass(segment, end);
     return {
       kind: "slice",
       file: fileOf(remoteKey(segment, ".log"), pieces, firstPiece * remotePieceBytes),
@@ -120,26 +136,41 @@ export class RemoteReads {
     };
   }
 
-  private readAhead(segment: RemoteSegment, from: number): void {
+  private *batchWith(segment: RemoteSegment, offset: number): RemoteSearch<RemoteBatch | null> {
+    const key = `${segment.id}:${offset}`;
+    const batch = this.foundBatches.get(key) ?? (yield* findBatch(segment, offset));
+    if (batch !== null) this.foundBatches.set(key, batch);
+    return batch;
+  }
+
+  /** Reads what follows `piece`, also in the next segments. A failure is reported when a fetch needs that part. */
+  private readAhead(segment: RemoteSegment, piece: number, remote: RemoteSegments, log: PartitionLog): void {
     const { files } = this.parts;
-    for (let piece = from; piece < from + piecesAhead; piece++) {
-      if (piece * remotePieceBytes >= segment.sizeBytes || files.queue.waitingCount > 0) return;
-      const need: RemoteNeed = { segment, suffix: ".log", piece };
-      // This part of the segment is read before any fetch needs it. If reading fails, the error is ignored here, and reported when a fetch does need this part.
-      if (files.peek(need) === null) files.load(need).catch(() => undefined);
+    let left = files.records.readAhead(segment, piece, rangesAhead);
+    for (let last = segment; left > 0 && last.endOffset < log.localLogStartOffset; ) {
+      const next = remote.find(last.endOffset, log.leaderEpochs)?.segment;
+      if (next === undefined || next.isSkipped === true || files.queue.waitingCount > 0) return;
+      const index: RemoteNeed = { segment: next, suffix: ".index", piece: 0 };
+      if (files.peek(index) === null) files.load(index).catch(() => undefined);
+      left = files.records.readAhead(next, -1, left);
+      last = next;
     }
   }
 
   private readAsync(partition: Partition, need: RemoteNeed): "later" {
     const { files, onFailure } = this.parts;
+    const key = `${need.segment.id}${need.suffix}${need.piece}`;
+    if (this.waking.has(key)) return "later";
     if (files.queue.isFull) return this.wakeLater(partition);
-    files.load(need).then(
-      () => partition.wakeFetches(),
-      (error: unknown) => {
-        onFailure(partition, error);
-        partition.wakeFetches();
-      },
-    );
+    this.waking.add(key);
+    const wake = (): void => {
+      this.waking.delete(key);
+      partition.wakeFetches();
+    };
+    files.load(need).then(wake, (error: unknown) => {
+      onFailure(partition, error);
+      wake();
+    });
     return "later";
   }
 

@@ -1,7 +1,15 @@
 // Compares the bucket with the segments that the metadata counts on, for the partitions that this broker leads. It uploads
 // again what the local log still has, names the rest, and skips it only when the operator says so: a wrong prefix or a
 // share that is not mounted looks just like a loss.
-import { type Clock, housekeepingMs, type Logger, type Timers } from "@blumfeld/core/base";
+import {
+  type CallBounds,
+  type Clock,
+  housekeepingMs,
+  type Logger,
+  readAhead,
+  sideBySide,
+  type Timers,
+} from "@blumfeld/core/base";
 import { hourMs } from "@blumfeld/core/java";
 import {
   gapsOf,
@@ -28,6 +36,8 @@ const regularMs = 6 * hourMs;
 /** Consumers retry a missing object many times a second, which must not cause a listing each. */
 const afterReadMs = { gapKnown: 60_000, gapUnknown: 1000 } as const;
 const listingsMax = 4;
+/** Leaves most of the connections to uploads and to the reads of consumers. */
+const probeBounds: CallBounds<unknown> = { countMax: 8 };
 
 export interface SegmentAuditParts {
   readonly nodeId: number;
@@ -97,16 +107,21 @@ export class SegmentAudit {
     if (remote === null || log === null) return 0;
     const { endOffset, segments } = remote.chain(log.localLogStartOffset, log.leaderEpochs);
     let leftBytes = bytes;
+    const beyond = segments.find(({ sizeBytes }) => {
+      leftBytes -= sizeBytes;
+      return leftBytes + sizeBytes <= 0;
+    });
+    const needed = segments
+      .slice(0, beyond && segments.indexOf(beyond))
+      .flatMap((segment) => (segment.isSkipped === true ? [] : neededKeys(segment)).map((key) => ({ key, segment })));
+    const ifMissing = async ({ key, segment }: (typeof needed)[number]) => ((await this.exists(key)) ? null : segment);
     try {
-      for (const segment of segments) {
-        if (leftBytes <= 0) return segment.startOffset;
-        for (const key of segment.isSkipped === true ? [] : neededKeys(segment)) {
-          if (await this.exists(key)) continue;
-          this.onMissing(partition);
-          return segment.startOffset;
-        }
-        leftBytes -= segment.sizeBytes;
+      for await (const missing of readAhead(needed, ifMissing, probeBounds)) {
+        if (missing === null) continue;
+        this.onMissing(partition);
+        return missing.startOffset;
       }
+      if (beyond !== undefined) return beyond.startOffset;
     } catch (error) {
       failures.add("audit", partition.name, error);
     }
@@ -196,7 +211,9 @@ export class SegmentAudit {
       for await (const { key } of this.parts.storage.list(folder)) keys.add(key);
     } catch (error) {
       if (!(error instanceof RemoteStorageError && error.isDenied)) throw error;
-      for (const key of segments.flatMap(neededKeys)) if (await this.exists(key)) keys.add(key);
+      const needed = segments.flatMap(neededKeys);
+      const found = await sideBySide(needed, (key) => this.exists(key), probeBounds);
+      for (const key of needed.filter((_, at) => found[at])) keys.add(key);
     }
     return keys;
   }

@@ -5,8 +5,15 @@
 // To publish means to write a record to the topic `__remote_log_metadata`. A segment counts as copied only when the "copied" record is read back from there.
 // Until then, its local files stay. The leader deletes an interrupted copy in its next round. But if publishing the "copied" record has failed, the record may
 // still have been written. So the leader first waits until the topic shows whether it has been written.
-import type { Clock, Counter, Logger, Random, Uuid } from "@blumfeld/core/base";
-import { randomUuid } from "@blumfeld/core/base";
+import {
+  type Clock,
+  type Counter,
+  type Logger,
+  type Random,
+  randomUuid,
+  sideBySide,
+  type Uuid,
+} from "@blumfeld/core/base";
 import {
   type ClosedSegment,
   checkClosedSegment,
@@ -172,8 +179,9 @@ export class SegmentCopier {
       [".snapshot", files.producerSnapshot],
       [".leader-epoch-checkpoint", files.leaderEpochs],
     ];
-    for (const [suffix, bytes] of small)
+    await sideBySide(small, async ([suffix, bytes]) => {
       if (bytes !== null) await storage.put(remoteKey(segment, suffix), bytesSource(bytes), signal);
+    });
     copiedBytes.add(closed.sizeBytes);
   }
 }

@@ -1,6 +1,6 @@
 // Deletes expired segments from remote storage: publish "deleting" → delete the files → publish "deleted". An interrupted deletion is completed at the next
 // attempt, by the broker that then leads the partition.
-import { type Clock, type Counter, expiryNowMs, type Logger } from "@blumfeld/core/base";
+import { type Clock, type Counter, expiryNowMs, type Logger, sideBySide } from "@blumfeld/core/base";
 import { localBytesFrom, wholeRetention } from "@blumfeld/core/log";
 import {
   partitionDeletion,
@@ -15,6 +15,9 @@ import {
 import type { Partition } from "../partition/partition.ts";
 import type { RemoteLogMetadata } from "./remote-log-metadata.ts";
 import type { SegmentCopier } from "./segment-copier.ts";
+
+/** Each segment takes a request for each of its files, and the other partitions need connections too. */
+const segmentsAtOnce = 4;
 
 export interface SegmentRemoverParts {
   readonly nodeId: number;
@@ -70,20 +73,24 @@ export class SegmentRemover {
     // and deletes the segments at a later attempt.
     if (log.waitingFloor.holdsUp(deletions.logStartOffset)) return;
     this.raiseStart(partition, Math.min(deletions.logStartOffset, log.highWatermark));
-    for (const segment of deletions.segments) {
-      if (!isWanted()) return;
-      await this.remove(segment);
-    }
+    await this.removeEach(deletions.segments, isWanted);
   }
 
   /** Deletes all remote segments of a partition whose topic is no longer tiered and has remote.log.delete.on.disable=true. */
   private async removeAll(partition: Partition, remote: RemoteSegments, isWanted: () => boolean): Promise<void> {
     this.raiseStart(partition, partition.log!.localLogStartOffset);
-    for (const segment of [...remote.all()]) {
-      // Stop if the topic uses remote storage again, because the remaining segments may then be needed.
-      if (!isWanted() || partition.log?.isTiered !== false) return;
-      await this.remove(segment);
-    }
+    // Stop if the topic uses remote storage again, because the remaining segments may then be needed.
+    await this.removeEach([...remote.all()], () => isWanted() && partition.log?.isTiered === false);
+  }
+
+  /** Begins no further deletion once `isWanted` has returned false. */
+  private async removeEach(segments: readonly RemoteSegment[], isWanted: () => boolean): Promise<void> {
+    let goesOn = true;
+    const remove = async (segment: RemoteSegment): Promise<void> => {
+      goesOn &&= isWanted();
+      if (goesOn) await this.remove(segment);
+    };
+    await sideBySide(segments, remove, { countMax: segmentsAtOnce });
   }
 
   private raiseStart(partition: Partition, offset: number): void {
@@ -119,7 +126,7 @@ export class SegmentRemover {
     await notify(partitionDeletion.marked);
     await notify(partitionDeletion.started);
     const count = segments.size;
-    for (const segment of [...segments.all()]) await this.remove(segment);
+    await this.removeEach([...segments.all()], () => true);
     await notify(partitionDeletion.finished);
     logger.info({ ...of, segments: count }, "the topic and its segments in remote storage were deleted");
   }

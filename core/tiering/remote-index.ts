@@ -28,6 +28,20 @@ export function positionBefore(offsetIndex: Buffer, startOffset: number, offset:
   return count === 0 ? 0 : offsetIndex.readInt32BE((count - 1) * offsetEntryBytes + 4);
 }
 
+/** Returns an offset index with only so many of the entries that their positions are at least `apartBytes` apart. */
+export function thinnedIndex(offsetIndex: Buffer, apartBytes: number): Buffer {
+  const kept = Buffer.allocUnsafe(offsetIndex.length);
+  let length = 0;
+  let keptPosition = 0;
+  for (let at = 0; at + offsetEntryBytes <= offsetIndex.length; at += offsetEntryBytes) {
+    const position = offsetIndex.readInt32BE(at + 4);
+    if (position - keptPosition < apartBytes) continue;
+    keptPosition = position;
+    length += offsetIndex.copy(kept, length, at, at + offsetEntryBytes);
+  }
+  return Buffer.from(kept.subarray(0, length));
+}
+
 /** Returns an offset before which all records are earlier than `timestamp`. A search for that timestamp can begin there. */
 export function offsetBeforeTime(timeIndex: Buffer, startOffset: number, timestamp: number): number {
   const count = countWhile(timeIndex, timeEntryBytes, (at) => readInt64(timeIndex, at) < timestamp);

@@ -19,8 +19,10 @@ import { offsetBeforeTime, positionBefore } from "./remote-index.ts";
 import type { RemoteSegment } from "./remote-segment.ts";
 import { type RemoteFileSuffix, remoteKey } from "./remote-storage.ts";
 
-/** The size of the pieces in which a segment's records are read. */
-export const remotePieceBytes = 4 * mebibyte;
+/** The size of the pieces in which a search asks for a segment's records. One download brings several. */
+export const remotePieceBytes = 256 * 1024;
+/** The most bytes of records in one download. */
+export const remoteRangeBytesMax = 4 * mebibyte;
 /** A rebuilt index has an entry for so many bytes of records. */
 const rebuiltIntervalBytes = 64 * 1024;
 /** The most bytes that a batch may have when decompressed, for a lookup by timestamp. */

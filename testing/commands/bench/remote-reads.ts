@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { Admin, Consumer, Producer } from "@blumfeld/client";
 import { seededRandom } from "@blumfeld/core/base";
 import { decodeRemoteLogRecord } from "@blumfeld/core/protocol";
-import { RemoteLogStore, remoteKey, remoteLogMetadataTopic, remotePieceBytes } from "@blumfeld/core/tiering";
+import { RemoteLogStore, remoteKey, remoteLogMetadataTopic, remoteRangeBytesMax } from "@blumfeld/core/tiering";
 import { S3Storage } from "@blumfeld/host/remote";
 import { ourCommand, startByCommand } from "../compat/runner/broker.ts";
 import { makeBucket, s3Properties, startMoto } from "../compat/tier/moto.ts";
@@ -96,9 +96,9 @@ async function plainRate(endpoint: string, objects: readonly { key: string; size
     credentials: { accessKeyId: "test", secretAccessKey: "test" },
   });
   const ranges = objects.flatMap(({ key, sizeBytes }) =>
-    Array.from({ length: Math.ceil(sizeBytes / remotePieceBytes) }, (_, piece) => {
-      const position = piece * remotePieceBytes;
-      return { key, position, length: Math.min(remotePieceBytes, sizeBytes - position) };
+    Array.from({ length: Math.ceil(sizeBytes / remoteRangeBytesMax) }, (_, piece) => {
+      const position = piece * remoteRangeBytesMax;
+      return { key, position, length: Math.min(remoteRangeBytesMax, sizeBytes - position) };
     }),
   );
   let bytes = 0;
