@@ -1,7 +1,8 @@
 // `blum lake attach`: what a reader needs to find the tables. It prints no secret unless it is told to.
 
-import type { RestCatalog } from "@blumfeld/catalog/client";
+import { loadBounds, type RestCatalog } from "@blumfeld/catalog/client";
 import { localPath, servesFilesProperty, storedLocation } from "@blumfeld/catalog/stores";
+import { readAhead } from "@blumfeld/core/base";
 import { basicAuthorization } from "@blumfeld/host/http";
 import { hintWord, shellRulesOf } from "@blumfeld/host/system";
 import type { Properties } from "@blumfeld/iceberg/format";
@@ -124,8 +125,8 @@ const statements = {
   ],
   async clickhouse({ catalog, properties: { "s3.endpoint": endpoint } }: Lake) {
     const lines = ["-- These views read the tables' folders, without the catalog."];
-    for (const name of await catalog.tables()) {
-      const table = await catalog.load(name);
+    const load = async (name: string) => ({ name, table: await catalog.load(name) });
+    for await (const { name, table } of readAhead(await catalog.tables(), load, loadBounds)) {
       if (table === null) continue;
       const location = storedLocation(table.metadata.location, table.propertiesFor(table.metadata.location));
       const path = localPath(location);

@@ -1,8 +1,8 @@
 // What would keep the tables of `blum lake add --database` from staying equal to their sources. The command refuses
 // these before it creates anything.
-import type { RestCatalog } from "@blumfeld/catalog/client";
+import { loadBounds, type RestCatalog } from "@blumfeld/catalog/client";
 import type { Admin } from "@blumfeld/client";
-import { groupBy } from "@blumfeld/core/base";
+import { groupBy, readAhead } from "@blumfeld/core/base";
 import { hintWord } from "@blumfeld/host/system";
 import { writersOf } from "@blumfeld/iceberg/format";
 import { CliFailure } from "@blumfeld/terminal/failure";
@@ -55,8 +55,12 @@ export async function refuseTaken(
   others: readonly string[],
 ): Promise<void> {
   const existing = new Set(others.length === 0 ? [] : await catalog.tables());
-  for (const { copy, table } of ways) {
-    const loaded = copy !== null && existing.has(copy) ? await catalog.load(copy) : null;
+  const load = async ({ copy, table }: TableWay) => ({
+    copy,
+    table,
+    loaded: copy !== null && existing.has(copy) ? await catalog.load(copy) : null,
+  });
+  for await (const { copy, loaded, table } of readAhead(ways, load, loadBounds)) {
     const writer = loaded ? writersOf(loaded.metadata).find((name) => others.includes(name)) : undefined;
     if (writer !== undefined)
       throw new CliFailure(

@@ -1,7 +1,9 @@
 // A first copy only adds and updates rows. In a table that has some already, those that the database has deleted would
 // stay for ever, so `blum lake add --database` refuses such a table.
-import type { RestCatalog } from "@blumfeld/catalog/client";
+
+import { loadBounds, type RestCatalog } from "@blumfeld/catalog/client";
 import { type ConnectClient, pathOf } from "@blumfeld/connect/client";
+import { readAhead } from "@blumfeld/core/base";
 import { totalsOf, writersOf } from "@blumfeld/iceberg/format";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { plainText } from "@blumfeld/terminal/plain-text";
@@ -24,10 +26,10 @@ export async function refuseFormerRows(
 ): Promise<void> {
   const { sinks } = databaseSetup(name);
   const copies = new Set(ways.map(({ copy }) => copy));
-  for (const table of await catalog.tables()) {
-    // A former copy that is not chosen now would look as if the new sink kept it up to date.
-    const isConcerned = copies.has(table) || table.startsWith(`${name}.`);
-    const loaded = isConcerned ? await catalog.load(table) : null;
+  // A former copy that is not chosen now would look as if the new sink kept it up to date.
+  const concerned = (await catalog.tables()).filter((table) => copies.has(table) || table.startsWith(`${name}.`));
+  const load = async (table: string) => ({ table, loaded: await catalog.load(table) });
+  for await (const { loaded, table } of readAhead(concerned, load, loadBounds)) {
     if (loaded === null) continue;
     const isFormerCopy = writersOf(loaded.metadata).some((writer) => sinks.includes(writer));
     const isFilled = copies.has(table) && totalsOf(loaded.metadata).rows > 0;

@@ -1,8 +1,8 @@
 // `blum lake remove`: shows what `blum lake add` has made under a name, and takes it away.
-import type { RestCatalog } from "@blumfeld/catalog/client";
+import { loadBounds, type RestCatalog } from "@blumfeld/catalog/client";
 import type { Admin } from "@blumfeld/client";
 import { ConnectCallError, type ConnectClient, pathOf } from "@blumfeld/connect/client";
-import { sleep } from "@blumfeld/core/base";
+import { sideBySide, sleep } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
 import type { TableMetadata } from "@blumfeld/iceberg/format";
 import { withAdmin } from "@blumfeld/terminal/connection/connection";
@@ -110,9 +110,11 @@ async function inventoryOf({ admin, catalog, worker }: Services): Promise<Invent
   );
   // A table that is damaged or hidden must not keep the others from being removed.
   const orNull = (error: Error) => (/^(LakeUnavailable|TableProblem)$/.test(error.name) ? null : Promise.reject(error));
-  const tables = new Map<string, TableMetadata | null>();
-  for (const table of await catalog.tables())
-    tables.set(table, (await catalog.load(table).catch(orNull))?.metadata ?? null);
+  const load = async (table: string): Promise<[string, TableMetadata | null]> => [
+    table,
+    (await catalog.load(table).catch(orNull))?.metadata ?? null,
+  ];
+  const tables = new Map(await sideBySide(await catalog.tables(), load, loadBounds));
   return { connectors, tables, topics: (await admin.listTopics()).map(({ name }) => name) };
 }
 

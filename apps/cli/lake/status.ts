@@ -1,8 +1,9 @@
 // `blum lake status`: the catalog's tables, with the connectors that write them.
 
+import { loadBounds } from "@blumfeld/catalog/client";
 import type { Admin } from "@blumfeld/client";
 import { ConnectCallError, type ShownStatus } from "@blumfeld/connect/client";
-import { sum } from "@blumfeld/core/base";
+import { sideBySide, sum } from "@blumfeld/core/base";
 import { totalsOf, writersOf } from "@blumfeld/iceberg/format";
 import { durationText } from "@blumfeld/operations/base/duration-text";
 import { levelOfState } from "@blumfeld/operations/freshness/freshness-words";
@@ -127,7 +128,7 @@ export async function showStatus(io: CliIo, flags: LakeFlags): Promise<void> {
   };
   const rows: Awaited<ReturnType<typeof describe>>[] = [];
   await withAdmin(io, flags, async (admin) => {
-    for (const table of tables) rows.push(await describe(admin, table));
+    rows.push(...(await sideBySide(tables, (table) => describe(admin, table), loadBounds)));
   });
   const stateCell = ({ isFirstCopy, notices, sources, state }: (typeof rows)[number]): string => {
     const stalled = stalledOf(sources).map((source) => `, source ${source.state}`);

@@ -1,2 +1,2 @@
 // A client for any catalog with Iceberg's REST API.
-export { type CatalogTable, RestCatalog } from "./rest-catalog.ts";
+export { type CatalogTable, loadBounds, RestCatalog } from "./rest-catalog.ts";

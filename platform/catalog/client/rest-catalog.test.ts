@@ -110,23 +110,23 @@ test("the tables of all pages and all nested namespaces are listed in order", as
   const { catalog, server } = start([
     ok,
     [200, { namespaces: [["a"]], "next-page-token": "x y" }],
+    ok,
     [200, { identifiers: [{ name: "z" }], "next-page-token": "2" }],
     [200, { identifiers: [{ name: "y" }], "next-page-token": null }],
     // Some catalogs ignore `parent`, and list the top level again.
     [200, { namespaces: [["a"], ["a", "b"]] }],
     [200, { identifiers: [{ name: "x" }] }],
     ok,
-    ok,
   ]);
   expect(await catalog.tables()).toEqual(["a.b.x", "a.y", "a.z"]);
   expect(server.lines.slice(1).map((line) => line.replace("GET /v1/namespaces", ""))).toEqual([
     "?pageToken=",
+    "?pageToken=x%20y",
     "/a/tables?pageToken=",
     "/a/tables?pageToken=2",
     "?parent=a&pageToken=",
     "/a%1Fb/tables?pageToken=",
     "?parent=a%1Fb&pageToken=",
-    "?pageToken=x%20y",
   ]);
 });
 

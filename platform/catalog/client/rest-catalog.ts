@@ -1,7 +1,7 @@
 // Calls an Iceberg REST catalog. It repeats no request whose outcome is unknown: only the caller can find out what
 // became of a commit. The list of HTTP statuses in a `#call`, such as `[404]`, names the errors that the caller
 // expects. They are returned as `body.error` instead of being thrown.
-import { assert, RecentMap, withoutUrlSecrets } from "@blumfeld/core/base";
+import { assert, RecentMap, sideBySide, withoutUrlSecrets } from "@blumfeld/core/base";
 import { parseExact, writeExact } from "@blumfeld/core/json";
 import { callHttp, HttpFailure, type HttpFetch, type HttpResponse } from "@blumfeld/host/http";
 import {
@@ -40,6 +40,10 @@ interface Body {
 const callMsMax = 60_000;
 /** A task of the sink writes at most so many tables. */
 const writtenTablesMax = 1000;
+
+/** For loading many tables side by side. The size of a table's metadata is not known before it is read. */
+export const loadBounds = { countMax: 16 } as const;
+const listingBounds = { countMax: 8 } as const;
 
 export class RestCatalog {
   readonly #given: Properties;
@@ -149,21 +153,24 @@ export class RestCatalog {
   async tables(namespace: readonly string[] = []): Promise<string[]> {
     const shortNames = namespace.length > 0 ? await this.tablesIn(namespace) : [];
     const names = shortNames.map((name) => [...namespace, name].join("."));
-    for await (const inner of this.#children(namespace)) names.push(...(await this.tables(inner)));
+    names.push(
+      ...(await sideBySide(await this.#children(namespace), (inner) => this.tables(inner), listingBounds)).flat(),
+    );
     return names.sort();
   }
 
   /** The tables that a writer has committed to. Only Blumfeld's catalog knows them, so any other has none. */
   async writtenTables(writer: string): Promise<string[]> {
     if ((await this.properties())[listsByWriterProperty] === undefined) return [];
-    const names: string[] = [];
     // Somebody may drop a namespace meanwhile, which then had no tables.
-    for (const namespace of await this.namespaces([], [404])) {
+    const writtenIn = async (namespace: readonly string[]): Promise<string[]> => {
+      const names: string[] = [];
       const path = `${await this.#namespacePath(namespace)}/tables?writer=${encodeURIComponent(writer)}&`;
       for await (const { identifiers = [] } of this.#pages(path, [404]))
         names.push(...identifiers.map(({ name }) => [...namespace, name].join(".")));
-    }
-    return names;
+      return names;
+    };
+    return (await sideBySide(await this.namespaces([], [404]), writtenIn, listingBounds)).flat();
   }
 
   /** The names of the tables that are directly in a namespace, without the namespace in front. */
@@ -176,18 +183,18 @@ export class RestCatalog {
 
   /** The namespaces below `parent`, at all depths. `expected`: the statuses that are no failure. */
   async namespaces(parent: readonly string[] = [], expected: readonly number[] = []): Promise<(readonly string[])[]> {
-    const found: (readonly string[])[] = [];
-    for await (const inner of this.#children(parent, expected))
-      found.push(inner, ...(await this.namespaces(inner, expected)));
-    return found;
+    const withInner = async (inner: readonly string[]) => [inner, ...(await this.namespaces(inner, expected))];
+    return (await sideBySide(await this.#children(parent, expected), withInner, listingBounds)).flat();
   }
 
   /** The namespaces directly below `parent`. */
-  async *#children(parent: readonly string[], expected: readonly number[] = []): AsyncGenerator<readonly string[]> {
+  async #children(parent: readonly string[], expected: readonly number[] = []): Promise<(readonly string[])[]> {
     const namespacesPath = await this.#namespacePath([]);
     const listingPath = `${namespacesPath}?${parent.length > 0 ? `parent=${this.#encodedNamespace(parent)}&` : ""}`;
+    const children: (readonly string[])[] = [];
     for await (const { namespaces = [] } of this.#pages(listingPath, expected))
-      yield* namespaces.filter((inner) => inner.length > parent.length);
+      children.push(...namespaces.filter((inner) => inner.length > parent.length));
+    return children;
   }
 
   /** The pages of a listing. `start` is its path, and ends with `?` or `&`. */

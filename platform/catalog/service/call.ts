@@ -28,7 +28,7 @@ export interface CatalogParts extends Pick<ServiceContext, "audit" | "rights" | 
   write(records: readonly TableRecord[]): Promise<void>;
 }
 
-/** All but GET run on the elected instance, one after another. */
+/** All but GET run on the elected instance, in the order that `ChangeQueue` gives them. */
 export type Route = readonly [HttpMethod, path: string, handle: (call: Call, parts: CatalogParts) => Promise<unknown>];
 
 /**

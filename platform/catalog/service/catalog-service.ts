@@ -1,34 +1,30 @@
 // The catalog as a service. Every instance answers reads; one is elected to write, and fences those before it.
 
-import { assert, OneAtATime, sleep, unlessAborted } from "@blumfeld/core/base";
+import { assert, sleep } from "@blumfeld/core/base";
 import { TableProblem } from "@blumfeld/iceberg/format";
 import {
   defineService,
-  forward,
-  forwardHeader,
-  type HttpRequest,
   LeaderElection,
-  Leadership,
   type ServiceContext,
   ServiceRefused,
   type StartedService,
   serveClusterId,
-  type TableRecord,
   TopicTable,
 } from "@blumfeld/service";
 import { formerUrlsProperty, listsByWriterProperty, servesFilesProperty } from "../stores/index.ts";
 import { Call, type CatalogParts } from "./call.ts";
-import { catalogErrorOf, errorBody, refusal } from "./errors.ts";
-import { delegationHeader, FileAccess } from "./file-access.ts";
+import { ChangeQueue, clusterMsMax, withClusterTimeout } from "./change-queue.ts";
+import { catalogErrorOf, errorBody } from "./errors.ts";
+import { FileAccess } from "./file-access.ts";
 import { declareFileRoutes } from "./files/file-routes.ts";
 import { Inheritance } from "./inheritance.ts";
 import { namespaceRoutes } from "./namespace-routes.ts";
 import { catalogSettings } from "./settings.ts";
 import { SplitCommits } from "./split-commits.ts";
-import { CatalogState } from "./state.ts";
+import { CatalogState, type Name } from "./state.ts";
 import { hasSigningKey, signingKeyRecord } from "./table-keys.ts";
 import { type CatalogIdentity, TableOwners } from "./table-owners.ts";
-import { tableRoutes } from "./table-routes.ts";
+import { tablePath, tableRoutes } from "./table-routes.ts";
 import { declareUnsupportedRoutes } from "./unsupported-routes.ts";
 import { viewRoutes } from "./view-routes.ts";
 import { Warehouse } from "./warehouse.ts";
@@ -52,13 +48,14 @@ type Context = ServiceContext<typeof catalogSettings>;
 const routes = [...namespaceRoutes, ...tableRoutes, ...viewRoutes];
 const endpoints = routes.map(([method, path]) => `${method} /v1/{prefix}${path.replace(/:(\w+)/g, "{$1}")}`);
 const describeRetryMs = 100;
-const clusterMsMax = 20_000;
 
-/** Waits for work on the catalog's topic. If it fails or takes too long, rejects with an error of this type. */
-const withClusterTimeout = (work: Promise<void>, type: Parameters<typeof refusal>[0]): Promise<void> =>
-  unlessAborted(work, AbortSignal.timeout(clusterMsMax)).catch((error: Error) => {
-    throw refusal(type, `the Kafka cluster with the catalog's topic is unavailable: ${error.message}`);
-  });
+function tableOf(call: Call): Name {
+  try {
+    return call.table;
+  } catch (error) {
+    throw catalogErrorOf(error);
+  }
+}
 
 /**
  * Starts one instance: reads the topic, joins the election, and declares the routes. The topic has the namespaces and
@@ -80,7 +77,7 @@ async function start(context: Context): Promise<StartedService> {
     onRecord: (record) => state.apply(record.keyText()!, record.valueText()),
     onError,
   });
-  const changes = new ChangeQueue(context, topic);
+  const changes = new ChangeQueue(context, topic, state);
   const identity = await identityOf(context).catch((error: unknown) => topic.close().then(() => Promise.reject(error)));
   const tableOwners = new TableOwners(identity, state, warehouse);
   const { admin, timers } = context;
@@ -140,14 +137,16 @@ async function start(context: Context): Promise<StartedService> {
   const needsSigningKey = (): boolean => servesFiles && !hasSigningKey(state);
   for (const [method, path, handle] of routes)
     http.route(method, `/v1${path}` as string, { body: method === "POST" ? "bytes" : "none" }, async (request) => {
-      const run = () =>
-        handle(new Call(request, rights), parts).catch((error: unknown) => Promise.reject(catalogErrorOf(error)));
+      const call = new Call(request, rights);
+      const run = () => handle(call, parts).catch((error: unknown) => Promise.reject(catalogErrorOf(error)));
       // The first request after serving was turned on goes to the writer, which stores the key for all instances.
-      if (method !== "GET" || needsSigningKey())
-        return changes.onLeader(request, async () => {
+      if (method !== "GET" || needsSigningKey()) {
+        const isCommit = method === "POST" && path === tablePath && !needsSigningKey();
+        return changes.onLeader(request, isCommit ? tableOf(call) : null, async () => {
           if (needsSigningKey()) await changes.write([signingKeyRecord(random.bytes(32))]);
           return run();
         });
+      }
       // A reader must see every commit that any instance has confirmed.
       await withClusterTimeout(topic.readToEnd(), "ServiceUnavailable");
       return run();
@@ -198,79 +197,3 @@ function warehouseOf({ random, settings }: Context): Warehouse {
     throw error instanceof TableProblem ? new ServiceRefused(error.message, "Correct the setting warehouse.") : error;
   }
 }
-
-/** Runs the requests that change something on the elected instance, one after another. */
-class ChangeQueue {
-  readonly leadership: Leadership;
-  readonly #context: Context;
-  readonly #topic: TopicTable;
-  /** The generation in which this instance has fenced all other writers. Null after a write with an unknown outcome. */
-  #claimedGeneration: number | null = null;
-  readonly #changes = new OneAtATime();
-
-  constructor(context: Context, topic: TopicTable) {
-    this.leadership = new Leadership(context.timers);
-    this.#context = context;
-    this.#topic = topic;
-  }
-
-  /**
-   * Calls `run` if this instance leads, and otherwise forwards the request to the leader. A request that was forwarded
-   * already is not forwarded again.
-   */
-  async onLeader(request: HttpRequest, run: () => Promise<unknown>): Promise<unknown> {
-    const outcomeUnknown = (reason: string) =>
-      refusal("CommitStateUnknown", `no response from the instance that leads, ${reason}`);
-    let leader = await this.leadership.current();
-    while (leader !== null) {
-      if (leader.isSelf) return this.#enqueue(run, request.signal);
-      if (request.headers[forwardHeader] !== undefined) break;
-      const response = await forward(
-        this.#context.peerFetch,
-        leader.url,
-        `${request.path}?${request.query}`,
-        request,
-        [delegationHeader],
-        outcomeUnknown,
-      );
-      // Null means that the leader could not be reached, so the loop waits for another one.
-      if (response !== null) return response;
-      leader = await this.leadership.current(leader);
-    }
-    throw noLeader();
-  }
-
-  /**
-   * Writes records to the topic. If that fails, its outcome is unknown. `#claimedGeneration` then stays null, which
-   * makes the next change claim the topic again: that fences all other writers, and settles what the topic holds.
-   */
-  async write(records: readonly TableRecord[]): Promise<void> {
-    const claimed = this.#claimedGeneration;
-    this.#claimedGeneration = null;
-    await withClusterTimeout(this.#topic.write(records), "CommitStateUnknown");
-    this.#claimedGeneration = claimed;
-  }
-
-  /** Makes a change that no request has asked for. */
-  async store(plan: () => readonly TableRecord[]): Promise<void> {
-    await this.#enqueue(async () => {
-      const records = plan();
-      if (records.length > 0) await this.write(records);
-    });
-  }
-
-  /** Calls `run` after all earlier changes have ended, and after this instance has fenced the other writers. */
-  #enqueue(run: () => Promise<unknown>, signal?: AbortSignal): Promise<unknown> {
-    const turn = async (): Promise<unknown> => {
-      const { leader } = this.leadership;
-      if (leader?.isSelf !== true || signal?.aborted) throw noLeader();
-      if (this.#claimedGeneration !== leader.generation)
-        await withClusterTimeout(this.#topic.claimWrites(), "ServiceUnavailable");
-      this.#claimedGeneration = leader.generation;
-      return run();
-    };
-    return this.#changes.run(turn);
-  }
-}
-
-const noLeader = () => refusal("ServiceUnavailable", "no instance of the catalog leads; try again in a moment");

@@ -1,5 +1,6 @@
 // Commits to one table or to several. All requirements and permissions are checked first. Then the metadata files are
 // written, and last the records that name them, in one transaction of the catalog's topic.
+import { readAhead, sideBySide } from "@blumfeld/core/base";
 import {
   applyUpdates,
   blankMetadata,
@@ -34,6 +35,8 @@ export interface TableChange {
 }
 
 const transactionTablesMax = 100;
+/** The size of a table's metadata is not known before it is read. */
+const plannedAtOnce = 8;
 
 /** Case does not count, because some disks ignore it. */
 const isAt = (inner: string, location: string): boolean => isBelow(`${inner}/`.toLowerCase(), location.toLowerCase());
@@ -82,17 +85,18 @@ export async function requireLocations(
 export async function storeTables(call: Call, parts: CatalogParts, changes: readonly TableChange[]) {
   const { logger, tableOwners, warehouse } = parts;
   await requireLocations(call, parts, changes);
-  const written: (TableChange & { file: MetadataFile })[] = [];
-  for (const change of changes)
-    written.push({ ...change, file: await warehouse.write(change.metadata, change.former) });
-  for (const { metadata, name } of written) await tableOwners.confirm(name, metadata.location);
+  const written = await sideBySide(changes, async (change) => ({
+    ...change,
+    file: await warehouse.write(change.metadata, change.former),
+  }));
+  await sideBySide(written, ({ metadata, name }) => tableOwners.confirm(name, metadata.location));
   await parts.write(written.flatMap(({ file, name }) => tableOwners.recordsOf(name, file)));
-  for (const { file, former, name } of written) {
-    if (former === null) continue;
+  await sideBySide(written, async ({ file, former, name }) => {
+    if (former === null) return;
     await warehouse
       .removeOutdated(former.metadata, file.metadata)
       .catch((err: unknown) => logger.warn({ table: dottedName(name), err }, "old metadata files were not removed"));
-  }
+  });
   return written.map(({ file }) => file);
 }
 
@@ -106,8 +110,8 @@ export async function commitTransaction(call: Call, parts: CatalogParts): Promis
   }
   const changes: TableChange[] = [];
   let bytes = 0;
-  for (const commit of commits) {
-    const change = await planCommit(parts, commit.name, commit);
+  const plan = (commit: (typeof commits)[number]) => planCommit(parts, commit.name, commit);
+  for await (const change of readAhead(commits, plan, { countMax: plannedAtOnce })) {
     bytes += change.former?.text.length ?? 0;
     if (bytes > metadataBytesMax)
       throw refusal("BadRequest", `the tables have more than ${metadataBytesMax} bytes of metadata; expire snapshots`);

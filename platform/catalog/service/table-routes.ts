@@ -164,12 +164,14 @@ async function register(call: Call, parts: CatalogParts) {
   return tableResponse(call, parts, name, file);
 }
 
+export const tablePath = "/namespaces/:namespace/tables/:table";
+
 export const tableRoutes: readonly Route[] = [
   ["GET", "/namespaces/:namespace/tables", list],
   ["POST", "/namespaces/:namespace/tables", create],
-  ["GET", "/namespaces/:namespace/tables/:table", load],
-  ["POST", "/namespaces/:namespace/tables/:table", commit],
-  ["DELETE", "/namespaces/:namespace/tables/:table", drop],
+  ["GET", tablePath, load],
+  ["POST", tablePath, commit],
+  ["DELETE", tablePath, drop],
   ["POST", "/namespaces/:namespace/register", register],
   ["POST", "/tables/rename", (call, parts) => rename("table", call, parts)],
   ["POST", "/transactions/commit", commitTransaction],

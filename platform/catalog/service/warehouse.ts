@@ -2,7 +2,7 @@
 
 import { resolve, sep } from "node:path";
 import { gzipSync } from "node:zlib";
-import { type Random, RecentMap } from "@blumfeld/core/base";
+import { type Random, RecentMap, sideBySide } from "@blumfeld/core/base";
 import { writeExact } from "@blumfeld/core/json";
 import { realPath } from "@blumfeld/host/disk";
 import {
@@ -13,6 +13,7 @@ import {
   type Properties,
   parseMetadataFile,
   readMetadata,
+  removalBounds,
   type Store,
   type TableMetadata,
   TableProblem,
@@ -202,8 +203,9 @@ export class Warehouse {
   async removeOutdated(before: TableMetadata, after: TableMetadata): Promise<void> {
     if (after.properties["write.metadata.delete-after-commit.enabled"] !== "true") return;
     const kept = new Set(after["metadata-log"].map((entry) => entry["metadata-file"]));
-    for (const { "metadata-file": file } of before["metadata-log"])
-      if (!kept.has(file) && isBelow(file, after.location)) await this.files.remove(file);
+    const logged = before["metadata-log"].map((entry) => entry["metadata-file"]);
+    const outdated = logged.filter((file) => !kept.has(file) && isBelow(file, after.location));
+    await sideBySide(outdated, (file) => this.files.remove(file), removalBounds);
   }
 
   /**
@@ -225,7 +227,7 @@ export class Warehouse {
 
   /** Removes all files below a table's location. */
   async purge(location: string): Promise<void> {
-    for await (const file of this.files.list(location, "")) await this.files.remove(file);
+    await sideBySide(this.files.list(location, ""), (file) => this.files.remove(file));
   }
 
   close(): void {

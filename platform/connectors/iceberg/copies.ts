@@ -124,11 +124,10 @@ export class LakeCopy implements TableCopy {
     });
     const files = await view.files();
     let columns: readonly FileColumn[] = [];
-    for (const file of files.data.values()) {
+    for await (const { deleted, file, source } of view.filesAhead(files, files.data.values())) {
       if (files.mayHaveEqualityDeletes(file))
         throw new Error(`${this.#name} has equality deletes of another writer. Rewrite its data files first.`);
-      const deleted = await view.deletedRows(file, files.deletes(file));
-      columns = await readFile({ store: view.store, file, deleted, matches }, request, columns);
+      columns = await readFile({ store: source, file, deleted, matches }, request, columns);
     }
   }
 

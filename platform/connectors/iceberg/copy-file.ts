@@ -1,6 +1,6 @@
 // Hands the rows of one data file to `blum verify`, as cells: values in the form in which they are compared.
 import type { Cell, RowsRequest, WriteCell } from "@blumfeld/connect";
-import { type Field, type FileColumn, openColumns, type Store } from "@blumfeld/iceberg";
+import { type Field, type FileColumn, type FileSource, openColumns } from "@blumfeld/iceberg";
 import type { CellOf } from "../compare/cells.ts";
 import { shortcutOf } from "./copy-cells.ts";
 
@@ -11,7 +11,7 @@ export interface Match {
 }
 
 export interface DataFile {
-  readonly store: Store;
+  readonly store: FileSource;
   readonly file: Parameters<typeof openColumns>[1];
   /** A 1 for each row that is deleted. */
   readonly deleted: Uint8Array;

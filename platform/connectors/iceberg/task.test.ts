@@ -391,3 +391,18 @@ test.each([
   await (await lab.start(reading(lab.definition))).commit();
   expect(await lab.ids()).toEqual([1, 2, 3]);
 });
+
+test("tables are committed side by side, and each has its records once after one has failed", async () => {
+  const lab = new SinkLab();
+  const worker = await lab.start(routed);
+  lab.produce({ id: 1, to: "both" });
+  const gate = new Gate();
+  lab.before(/^commit a.x/, () => gate.hold().then(outage));
+  const committing = worker.commit();
+  await gate.reached;
+  await expect.poll(() => lab.ids("a.y")).toEqual([1]);
+  gate.release();
+  await expect(committing).rejects.toThrow(RetriableError);
+  await worker.catchUp();
+  expect([await lab.ids("a.x"), await lab.ids("a.y")]).toEqual([[1], [1]]);
+});

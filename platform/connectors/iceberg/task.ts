@@ -19,7 +19,7 @@ import {
   type SinkTask,
   type TopicPartition,
 } from "@blumfeld/connect";
-import { assert, mebibyte, rareBranch, sum, withJitter } from "@blumfeld/core/base";
+import { assert, mebibyte, rareBranch, sideBySide, sum, withJitter } from "@blumfeld/core/base";
 import { FileMissing, LakeUnavailable, TableProblem } from "@blumfeld/iceberg";
 import { requireDeclaredColumns } from "./declared-columns.ts";
 import type { FollowedTopic, Skipped } from "./follow/followed-topic.ts";
@@ -208,20 +208,17 @@ export class IcebergSinkTask implements SinkTask {
   /** If the error comes from a table that lacks a file, the task rewinds and goes on without it. Others are thrown. */
   async #haltDamagedTables(error: unknown, unread: readonly SinkRecord[]): Promise<void> {
     if (!(error instanceof FileMissing) || this.#context.notices === undefined) throw error;
-    for (const { sink } of this.#targets.values()) {
-      if (!(await sink.findDamage(error.location))) continue;
-      this.#state = "rewinding";
-      return this.#rewind(unread);
-    }
-    throw error;
+    const areDamaged = await sideBySide(this.#targets.values(), ({ sink }) => sink.findDamage(error.location));
+    if (!areDamaged.includes(true)) throw error;
+    this.#state = "rewinding";
+    return this.#rewind(unread);
   }
 
   /** Drops what is not committed, and closes the tables. After a failure, their key indexes are deleted as suspect. */
   async #closeTables(): Promise<void> {
     this.#state = "rewinding";
     try {
-      for (const target of this.#targets.values())
-        await target.drop().finally(() => target.sink.close(!this.#hasFailed));
+      await sideBySide(this.#targets.values(), (one) => one.drop().finally(() => one.sink.close(!this.#hasFailed)));
     } finally {
       this.#lake.close();
     }
@@ -257,15 +254,14 @@ export class IcebergSinkTask implements SinkTask {
       ({ partition, topic }, at) => groupOffsets[at] && !this.#inputs.get(topic)?.[partition],
     );
     if ((this.#inputs.size === 0 || takesOver) && settings.get("iceberg.tables.dynamic-enabled"))
-      for (const name of (await this.#lake.writtenTables?.(this.#context.connector)) ?? [])
+      await sideBySide((await this.#lake.writtenTables?.(this.#context.connector)) ?? [], async (name) => {
         if (!this.#targets.has(name) && (await this.#addTarget(name)).isLevelWith(partitions))
           this.#targets.delete(name);
+      });
     const targets = [...this.#targets.values()];
-    for (const target of targets) {
-      await target.reset(this.#lake.clock.wallMs());
-      if (target.sink.writer === null && !settings.get("iceberg.tables.dynamic-enabled"))
-        this.#requireAutoCreate(target, TableProblem);
-    }
+    await sideBySide(targets, (target) => target.reset(this.#lake.clock.wallMs()));
+    if (!settings.get("iceberg.tables.dynamic-enabled"))
+      for (const target of targets) if (target.sink.writer === null) this.#requireAutoCreate(target, TableProblem);
     const described = await describeInputs(worker, partitions);
     const knownNames = [
       ...this.#allInputs.map(({ name }) => name),
@@ -551,17 +547,22 @@ export class IcebergSinkTask implements SinkTask {
     const inputs = this.#allInputs;
     const targets = [...this.#targets.values()];
     this.#commitDueMs = clock.monotonicMs() + this.#intervalMs;
+    const isOnlyTable = targets.length === 1;
     if (this.#state === "writing")
-      for (const target of targets)
-        await target.seal(this.#inputsOf(target), clock.wallMs(), { isOnlyTable: targets.length === 1 });
+      await sideBySide(targets, (target) => target.seal(this.#inputsOf(target), clock.wallMs(), { isOnlyTable }));
     this.#state = "committing";
     await requireDeclaredColumns(this.#context);
     const described = await describeInputs(this.#context.worker, inputs);
     // An input's name includes its topic's id, and so changes if the topic is created again.
     const areSameTopics = described.every(({ name }, at) => name === inputs[at]!.name);
-    let offsetsMatch = areSameTopics;
     const due = this.#quietTurns.due(targets, clock.monotonicMs());
-    for (const target of due) offsetsMatch &&= await target.commit(this.#inputsOf(target), clock.wallMs());
+    let offsetsMatch = areSameTopics;
+    await sideBySide(due, async (target) => {
+      if (!offsetsMatch || (await target.commit(this.#inputsOf(target), clock.wallMs()))) return;
+      offsetsMatch = false;
+      // A table may ask for this only once, so it must hold even if the commit of another one throws.
+      this.#state = "rewinding";
+    });
     this.#state = offsetsMatch ? "writing" : "rewinding";
     if (!offsetsMatch) return this.#onOffsetMismatch();
     this.#quietTurns.onLooked(due, clock.monotonicMs());

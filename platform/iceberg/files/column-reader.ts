@@ -2,7 +2,7 @@
 // nesting or rare encodings, and large row groups, are left to the reader of rows.
 import { assert } from "@blumfeld/core/base";
 import type { ColumnMetaData, RowGroup, SchemaElement } from "hyparquet";
-import type { Field, Row, Store, StructType } from "../format/index.ts";
+import type { Field, FileSource, Row, StructType } from "../format/index.ts";
 import { storedValueReader } from "../format/values.ts";
 import { type IsWanted, type OpenedFile, openFile, partRowsMax, readParts } from "./file-reader.ts";
 import type { ContentFile } from "./manifest.ts";
@@ -47,7 +47,7 @@ function flatElementOf({ metadata, root }: OpenedFile, { id, type }: Field): Sch
  * memory.
  */
 export async function openColumns(
-  store: Store,
+  store: FileSource,
   file: ContentFile,
   schema: StructType,
   former: readonly FileColumn[] = [],

@@ -1,4 +1,5 @@
 // The manifest list of an Iceberg snapshot: the Avro file that names its manifests, which in turn name its files.
+import type { CallBounds } from "@blumfeld/core/base";
 import { type Snapshot, type SnapshotId, type Store, sequenceOf, writeWhole } from "../format/index.ts";
 import { encodeAvro, field, list, optional, readAvro, record } from "./avro-file.ts";
 
@@ -36,6 +37,10 @@ const schema = record("manifest_file", [
   optional(507, "partitions", list(508, partitionSummary)),
   optional(519, "key_metadata", "bytes"),
 ]);
+
+/** For reading manifests side by side. Their entries take about this many times the bytes of their compressed form. */
+const inflation = 20;
+export const manifestBounds: CallBounds<Manifest> = { bytesOf: (one) => inflation * Number(one.manifest_length) };
 
 /** Writes the list of these manifests to the location that the snapshot names. */
 export async function writeManifestList(

@@ -1,6 +1,6 @@
 // What tables need from outside: a catalog that orders their commits, and a store for their files.
 
-import type { FailureClass } from "@blumfeld/core/base";
+import type { CallBounds, FailureClass } from "@blumfeld/core/base";
 import type { TableMetadata } from "./metadata.ts";
 import type { NewTable } from "./new-table.ts";
 import type { Requirement } from "./requirements.ts";
@@ -60,6 +60,9 @@ export interface Store {
   /** The locations in a folder whose names begin with `prefix`. */
   list(folder: string, prefix: string): AsyncIterable<string>;
 }
+
+/** For removing many files side by side. It leaves most of a store's connections to the commits. */
+export const removalBounds: CallBounds<unknown> = { countMax: 16 };
 
 export type FileSource = Pick<Store, "read">;
 

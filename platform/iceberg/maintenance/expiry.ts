@@ -1,12 +1,14 @@
 // Removes an Iceberg table's old snapshots, and the files that no snapshot has. A snapshot names a manifest list, that
 // names manifests, and these name the data files and delete files.
 
+import { readAhead, sideBySide } from "@blumfeld/core/base";
 import { dayMs } from "@blumfeld/core/java";
-import { type Manifest, readManifestList } from "../files/manifest-list.ts";
+import { type Manifest, manifestBounds, readManifestList } from "../files/manifest-list.ts";
 import {
   historyOf,
   numberProperty,
   type Properties,
+  removalBounds,
   type Snapshot,
   sequenceOf,
   type TableMetadata,
@@ -84,9 +86,9 @@ async function manifestsOf(
   signal: AbortSignal,
 ): Promise<Map<string, Manifest>> {
   const found = new Map<string, Manifest>();
-  for (const snapshot of snapshots) {
+  for await (const list of readAhead(snapshots, (snapshot) => readManifestList(view.store, snapshot))) {
     signal.throwIfAborted();
-    for (const manifest of await readManifestList(view.store, snapshot)) found.set(manifest.manifest_path, manifest);
+    for (const manifest of list) found.set(manifest.manifest_path, manifest);
   }
   return found;
 }
@@ -99,10 +101,11 @@ async function locationsOf(
   signal: AbortSignal,
 ): Promise<Set<string>> {
   const found = new Set(snapshots.map((snapshot) => snapshot["manifest-list"]));
-  for (const manifest of manifests) {
+  const read = async (manifest: Manifest) => ({ manifest, files: await view.filesIn(manifest) });
+  for await (const { files, manifest } of readAhead(manifests, read, manifestBounds)) {
     signal.throwIfAborted();
     found.add(manifest.manifest_path);
-    for (const file of (await view.filesIn(manifest)).all) found.add(file.file_path);
+    for (const file of files.all) found.add(file.file_path);
   }
   return found;
 }
@@ -119,9 +122,8 @@ async function unusedFiles(
   const unusedManifests = [...ofExpired.values()].filter((one) => !neededManifests.has(one.manifest_path));
   const unused = await locationsOf(view, expired, unusedManifests, signal);
   for (const snapshot of kept) unused.delete(snapshot["manifest-list"]);
-  for (const manifest of neededManifests.values()) {
+  for await (const { locations } of readAhead(neededManifests.values(), (one) => view.filesIn(one), manifestBounds)) {
     signal.throwIfAborted();
-    const { locations } = await view.filesIn(manifest);
     // The files that are still needed are taken out of `unused`. Going through the smaller set finds the same ones
     // faster.
     const smaller = locations.size < unused.size ? locations : unused;
@@ -171,12 +173,13 @@ export async function removeOrphans(table: Table, signal: AbortSignal): Promise<
   // Only names are compared, because one file has several locations, such as s3://… and s3a://….
   const locations = await locationsOf(view, snapshots, manifests.values(), signal);
   const needed = new Set([...locations].map(nameOf));
+  const removeIfOrphan = async (location: string): Promise<void> => {
+    signal.throwIfAborted();
+    // A file's name has the time of its making after the writer's prefix. A young file may belong to a commit in
+    // progress.
+    const madeMs = Number.parseInt(nameOf(location).slice(view.filePrefix.length), 10);
+    if (madeMs < beforeMs && !needed.has(nameOf(location))) await view.store.remove(location);
+  };
   for (const kind of ["data", "metadata"] as const)
-    for await (const location of view.store.list(view.folder(kind), view.filePrefix)) {
-      signal.throwIfAborted();
-      // A file's name has the time of its making after the writer's prefix. A young file may belong to a commit in
-      // progress.
-      const madeMs = Number.parseInt(nameOf(location).slice(view.filePrefix.length), 10);
-      if (madeMs < beforeMs && !needed.has(nameOf(location))) await view.store.remove(location);
-    }
+    await sideBySide(view.store.list(view.folder(kind), view.filePrefix), removeIfOrphan, removalBounds);
 }

@@ -143,7 +143,9 @@ test("the output stays if the commit's response is lost, and goes if no commit w
 test("an outage or a stop ends the copy, aborts its upload and blames no file", async () => {
   const { lab } = await wornTable();
   const unreadable = new Set<string>();
-  lab.after(/^open/, () => lab.before(/^read/, outage));
+  lab.before(/^write/, outage);
+  await expect(merge(lab, unreadable)).rejects.toThrow(LakeUnavailable);
+  lab.before(/^read .*parquet/, outage);
   await expect(merge(lab, unreadable)).rejects.toThrow(LakeUnavailable);
   const stop = new AbortController();
   lab.after(/^open/, () => stop.abort(new Error("stopped")));

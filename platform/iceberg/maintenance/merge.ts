@@ -79,12 +79,10 @@ async function copy(
   let writer = null as FileWriter | null;
   let former: readonly FileColumn[] = [];
   try {
-    for (const file of group) {
-      const deletes = live.deletes(file);
-      const omitted = await view.deletedRows(file, deletes);
+    for await (const { deleted: omitted, deletes, file, source: fileSource } of view.filesAhead(live, group)) {
       const start = writer?.rowCount ?? 0;
       const hasRows = (from: number, to: number): boolean => omitted.subarray(from, to).includes(0);
-      const { columns, parts } = await openColumns(view.store, file, view.schema, former, hasRows);
+      const { columns, parts } = await openColumns(fileSource, file, view.schema, former, hasRows);
       const source = new StoredRow(columns);
       for await (const part of parts) {
         signal.throwIfAborted();

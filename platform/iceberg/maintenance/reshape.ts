@@ -139,9 +139,8 @@ export async function followRollback(table: Table): Promise<void> {
 /** Whether every row has a value in these columns, as those of a key need. */
 export async function areFilled(view: TableView, columns: Schema): Promise<boolean> {
   const live = await view.files();
-  for (const file of live.data.values()) {
-    const deleted = await view.deletedRows(file, live.deletes(file));
-    for await (const { rows, start } of readRows(view.store, file, columns))
+  for await (const { deleted, file, source } of view.filesAhead(live, live.data.values())) {
+    for await (const { rows, start } of readRows(source, file, columns))
       if (rows.some((row, at) => deleted[start + at] !== 1 && row.includes(null))) return false;
   }
   return true;

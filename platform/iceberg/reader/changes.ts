@@ -1,6 +1,9 @@
 // Reads what has changed from one snapshot to another: first the rows that are gone, then the new ones. The order is
 // always the same, so a reader can resume at a position.
+
+import { readAhead } from "@blumfeld/core/base";
 import { readRows } from "../files/file-reader.ts";
+import { preloadedBytesOf, sourceFor } from "../files/files-ahead.ts";
 import type { Row, Schema, Store, StructType } from "../format/index.ts";
 import type { LiveFile } from "../table/live-files.ts";
 import type { SnapshotRows } from "./snapshot-rows.ts";
@@ -57,18 +60,22 @@ export async function* readChanges(request: ChangeRequest): AsyncGenerator<Chang
   const steps = [
     ...candidates(before, after).map((file) => ({ file, having: before, lacking: after })),
     ...candidates(after, before).map((file) => ({ file, having: after, lacking: before })),
-  ];
-  for (const [step, { file, having, lacking }] of steps.entries()) {
-    if (step < start.step) continue;
+  ].map((one, step) => ({ ...one, step }));
+  const prepare = async ({ file, having, lacking, step }: (typeof steps)[number]) => {
     // A row has changed if `lacking` is without it and `having` is not.
     const isChanged = await lacking.missingRows(file);
     const isMissing = await having.missingRows(file);
     for (let row = 0; row < isChanged.length; row++) if (isMissing[row] === 1) isChanged[row] = 0;
     if (step === start.step) isChanged.fill(0, 0, start.row);
-    if (!isChanged.includes(1)) continue;
+    return isChanged.includes(1) ? { file, having, isChanged, step, source: await sourceFor(store, file) } : null;
+  };
+  const bytesOf = ({ file }: (typeof steps)[number]): number => 2 * file.record_count + preloadedBytesOf(file);
+  for await (const prepared of readAhead(steps.slice(Math.max(0, start.step)), prepare, { bytesOf })) {
+    if (prepared === null) continue;
+    const { file, having, isChanged, source, step } = prepared;
     const type = request.typeOf(having.schema);
     const isWanted = (from: number, to: number): boolean => isChanged.subarray(from, to).includes(1);
-    for await (const part of readRows(store, file, type, isWanted))
+    for await (const part of readRows(source, file, type, isWanted))
       for (let at = 0; at < part.rows.length; at += partRowsMax) {
         const first = part.start + at;
         const all = part.rows.slice(at, at + partRowsMax);

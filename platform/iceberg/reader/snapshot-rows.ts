@@ -2,9 +2,10 @@
 // its position deletes and equality deletes name.
 //
 // A position delete names a row by its file and its number there, and an equality delete by the values of key columns.
+import { sideBySide } from "@blumfeld/core/base";
 import { readRows } from "../files/file-reader.ts";
 import { contents, readManifest } from "../files/manifest.ts";
-import { readManifestList } from "../files/manifest-list.ts";
+import { type Manifest, manifestBounds, readManifestList } from "../files/manifest-list.ts";
 import {
   columnsOf,
   currentSchema,
@@ -31,7 +32,7 @@ export class SnapshotRows {
   readonly #manifests: ReadonlyMap<string, FileIndex>;
   readonly #files: LiveFiles;
   readonly #equalityDeletes: readonly LiveFile[];
-  readonly #deletedKeys = new Map<LiveFile, ReadonlySet<string>>();
+  readonly #deletedKeys = new Map<LiveFile, Promise<ReadonlySet<string>>>();
   #deletedKeyCount = 0;
 
   /**
@@ -55,14 +56,14 @@ export class SnapshotRows {
    * `former` has read are not read again.
    */
   static async open(table: LoadedTable, snapshot: Snapshot | undefined, former?: SnapshotRows): Promise<SnapshotRows> {
-    const manifests = new Map<string, FileIndex>();
-    for (const manifest of snapshot === undefined ? [] : await readManifestList(table.store, snapshot)) {
+    const read = async (manifest: Manifest): Promise<[string, FileIndex]> => {
       const path = manifest.manifest_path;
       const cached = former === undefined ? undefined : former.#manifests.get(path);
       const files = cached ?? new FileIndex((await readManifest(table, manifest)).map((one) => liveFileOf(one, path)));
-      manifests.set(path, files);
-    }
-    return new SnapshotRows(table, snapshot, manifests);
+      return [path, files];
+    };
+    const manifests = snapshot === undefined ? [] : await readManifestList(table.store, snapshot);
+    return new SnapshotRows(table, snapshot, new Map(await sideBySide(manifests, read, manifestBounds)));
   }
 
   /**
@@ -99,8 +100,7 @@ export class SnapshotRows {
     // The data file is read once for each set of key columns that its equality deletes use.
     for (const ids of new Set(equalityDeletes.map(({ equality_ids }) => String(equality_ids)))) {
       const withTheseColumns = equalityDeletes.filter(({ equality_ids }) => String(equality_ids) === ids);
-      const keySets: ReadonlySet<string>[] = [];
-      for (const deletes of withTheseColumns) keySets.push(await this.#keysIn(deletes));
+      const keySets = await sideBySide(withTheseColumns, (deletes) => this.#keysIn(deletes));
       for await (const { keys, start } of this.#readKeys(file, withTheseColumns[0]?.equality_ids ?? []))
         for (const [at, key] of keys.entries()) if (keySets.some((set) => set.has(key))) flags[start + at] = 1;
     }
@@ -108,9 +108,19 @@ export class SnapshotRows {
   }
 
   /** The keys that an equality delete file names. They are read once, and then kept in memory. */
-  async #keysIn(deletes: LiveFile): Promise<ReadonlySet<string>> {
-    const cached = this.#deletedKeys.get(deletes);
-    if (cached !== undefined) return cached;
+  #keysIn(deletes: LiveFile): Promise<ReadonlySet<string>> {
+    const keys =
+      this.#deletedKeys.get(deletes) ??
+      this.#readDeletedKeys(deletes).catch((error: unknown) => {
+        this.#deletedKeys.delete(deletes);
+        this.#deletedKeyCount -= deletes.record_count;
+        throw error;
+      });
+    this.#deletedKeys.set(deletes, keys);
+    return keys;
+  }
+
+  async #readDeletedKeys(deletes: LiveFile): Promise<ReadonlySet<string>> {
     this.#deletedKeyCount += deletes.record_count;
     if (this.#deletedKeyCount > equalityKeysMax)
       throw new TableProblem(
@@ -119,7 +129,6 @@ export class SnapshotRows {
     const all = new Set<string>();
     for await (const { keys } of this.#readKeys(deletes, deletes.equality_ids ?? []))
       for (const key of keys) all.add(key);
-    this.#deletedKeys.set(deletes, all);
     return all;
   }
 

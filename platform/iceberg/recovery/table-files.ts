@@ -1,7 +1,8 @@
 // Finds the files that a table's snapshots need.
+import { sideBySide } from "@blumfeld/core/base";
 import { readAvro } from "../files/avro-file.ts";
 import { type Entry, statuses } from "../files/manifest.ts";
-import type { Manifest } from "../files/manifest-list.ts";
+import { type Manifest, manifestBounds } from "../files/manifest-list.ts";
 import {
   FileMissing,
   type FileSource,
@@ -49,7 +50,7 @@ export class TableFiles {
   readonly #source: FileSource;
   readonly #folder: string;
   readonly #lists = new Map<string, readonly ListedManifest[]>();
-  readonly #manifests = new Map<string, ListedManifest>();
+  readonly #manifests = new Map<string, Promise<ListedManifest>>();
 
   constructor(source: FileSource, folder: string) {
     this.#source = source;
@@ -59,9 +60,8 @@ export class TableFiles {
   async manifestsOf({ "manifest-list": list }: Snapshot): Promise<readonly ListedManifest[]> {
     const known = this.#lists.get(list);
     if (known !== undefined) return known;
-    const manifests: ListedManifest[] = [];
-    for (const { manifest_path: location } of await readAvro<Manifest>(this.#source, this.#checked(list)))
-      manifests.push(this.#manifests.get(location) ?? (await this.#read(location)));
+    const listed = await readAvro<Manifest>(this.#source, this.#checked(list));
+    const manifests = await sideBySide(listed, ({ manifest_path }) => this.#manifestAt(manifest_path), manifestBounds);
     this.#lists.set(list, manifests);
     return manifests;
   }
@@ -72,13 +72,23 @@ export class TableFiles {
       for (const location of known.keys()) if (!locations.has(location)) known.delete(location);
   }
 
+  /** Snapshots that are read side by side share most of their manifests. */
+  #manifestAt(location: string): Promise<ListedManifest> {
+    const manifest =
+      this.#manifests.get(location) ??
+      this.#read(location).catch((error: unknown) => {
+        this.#manifests.delete(location);
+        throw error;
+      });
+    this.#manifests.set(location, manifest);
+    return manifest;
+  }
+
   async #read(location: string): Promise<ListedManifest> {
     const files = new Map<string, number>();
     for (const { data_file: file, status } of await readAvro<Entry>(this.#source, this.#checked(location)))
       if (status !== statuses.deleted) files.set(this.#checked(file.file_path), file.file_size_in_bytes);
-    const manifest = { location, files };
-    this.#manifests.set(location, manifest);
-    return manifest;
+    return { location, files };
   }
 
   #checked(location: string): string {

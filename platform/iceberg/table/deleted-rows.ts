@@ -3,6 +3,7 @@
 import { type FlatColumn, groupRowsMax } from "@blumfeld/file-formats/parquet-writer";
 import { openColumns } from "../files/column-reader.ts";
 import type { FileWriter } from "../files/file-writer.ts";
+import { filesAhead } from "../files/files-ahead.ts";
 import type { ContentFile } from "../files/manifest.ts";
 import { rowGroupOf } from "../files/parquet-schema.ts";
 import type { Store } from "../format/index.ts";
@@ -31,8 +32,8 @@ export async function deletedRows(
   deletes: readonly ContentFile[],
 ): Promise<Uint8Array> {
   const flags = new Uint8Array(file.record_count);
-  for (const deleteFile of deletes) {
-    const { columns, parts } = await openColumns(store, deleteFile, positionDeleteSchema);
+  for await (const { file: deleteFile, source } of filesAhead(store, deletes)) {
+    const { columns, parts } = await openColumns(source, deleteFile, positionDeleteSchema);
     const paths = columns[0]!;
     const positions = columns[1]!;
     for await (const { count } of parts) {

@@ -1,9 +1,12 @@
 // Finds out whether the newest snapshot of a table names a file that the store does not have.
-import { sum } from "@blumfeld/core/base";
+import { readAhead, sideBySide, sum } from "@blumfeld/core/base";
 import { readManifest } from "../files/manifest.ts";
-import { readManifestList } from "../files/manifest-list.ts";
+import { type Manifest, manifestBounds, readManifestList } from "../files/manifest-list.ts";
 import { FileMissing } from "../format/index.ts";
 import type { TableView } from "./table-view.ts";
+
+const entriesOf = (view: TableView, manifests: readonly Manifest[]) =>
+  readAhead(manifests, (manifest) => readManifest(view, manifest), manifestBounds);
 
 /**
  * Returns the location of a missing file, or null. It reads the manifests past the view's cache. Of the data files and
@@ -12,8 +15,8 @@ import type { TableView } from "./table-view.ts";
 export async function missingFileOf(view: TableView, suspect: string | null = null): Promise<string | null> {
   if (view.head === undefined) return null;
   try {
-    for (const manifest of await readManifestList(view.store, view.head))
-      for (const { data_file: file } of await readManifest(view, manifest))
+    for await (const entries of entriesOf(view, await readManifestList(view.store, view.head)))
+      for (const { data_file: file } of entries)
         if (file.file_path === suspect) await view.store.read(suspect, { start: 0, end: 1 });
     return null;
   } catch (error) {
@@ -38,7 +41,6 @@ export async function confirmedMissingFile(
 }
 
 const shareFilesMax = 200;
-const concurrency = 20;
 
 /**
  * Like `missingFileOf`, but tries a share of the data files and delete files. Consecutive values of `turn` get
@@ -52,13 +54,12 @@ export async function missingFileInShare(view: TableView, turn: number): Promise
     const first = (turn % Math.ceil(fileCount / shareFilesMax)) * shareFilesMax;
     const share: string[] = [];
     let index = 0;
-    for (const manifest of manifests)
-      for (const { data_file: file } of await readManifest(view, manifest)) {
+    for await (const entries of entriesOf(view, manifests))
+      for (const { data_file: file } of entries) {
         if (index >= first && share.length < shareFilesMax) share.push(file.file_path);
         index++;
       }
-    while (share.length > 0)
-      await Promise.all(share.splice(0, concurrency).map((path) => view.store.read(path, { start: 0, end: 1 })));
+    await sideBySide(share, (path) => view.store.read(path, { start: 0, end: 1 }));
     return null;
   } catch (error) {
     if (error instanceof FileMissing) return error.location;

@@ -1,9 +1,9 @@
 // Makes the next snapshot of a branch: writes its manifests and their list, and returns the commit for the catalog.
 //
 // An Iceberg snapshot names a manifest list, that names manifests, and these name the data files and delete files.
-import { sum } from "@blumfeld/core/base";
+import { readAhead, sum } from "@blumfeld/core/base";
 import { type ContentFile, contents, type Entry, type NewManifest, readManifest, statuses } from "../files/manifest.ts";
-import { type Manifest, writeManifestList } from "../files/manifest-list.ts";
+import { type Manifest, manifestBounds, writeManifestList } from "../files/manifest-list.ts";
 import {
   type Commit,
   marksPrefix,
@@ -115,8 +115,9 @@ async function carryOver(view: TableView, id: SnapshotId, removed: readonly Live
   const gone = new Set(removed.map((file) => file.file_path));
   const rewritten: NewManifest[] = [];
   const entries: Entry[] = [];
-  for (const manifest of manifests.filter((one) => replaced.has(one.manifest_path))) {
-    for (const entry of await readManifest(view, manifest))
+  const outdated = manifests.filter((one) => replaced.has(one.manifest_path));
+  for await (const ofManifest of readAhead(outdated, (manifest) => readManifest(view, manifest), manifestBounds)) {
+    for (const entry of ofManifest)
       entries.push(
         gone.has(entry.data_file.file_path)
           ? { ...entry, status: statuses.deleted, snapshot_id: id }

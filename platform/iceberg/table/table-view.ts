@@ -1,7 +1,18 @@
 // A table as it was loaded, for one writer: reads the files of its branch, and writes new ones beside them.
+
 import { createHash } from "node:crypto";
-import { type Clock, groupBy, type Logger, type Random, type Timers } from "@blumfeld/core/base";
+import {
+  type Clock,
+  groupBy,
+  type Logger,
+  type Random,
+  readAhead,
+  sideBySide,
+  sum,
+  type Timers,
+} from "@blumfeld/core/base";
 import { FileWriter } from "../files/file-writer.ts";
+import { preloadedBytesOf, sourceFor } from "../files/files-ahead.ts";
 import {
   type ContentFile,
   contents,
@@ -12,7 +23,7 @@ import {
   statuses,
   writeManifest,
 } from "../files/manifest.ts";
-import { type Manifest, readManifestList } from "../files/manifest-list.ts";
+import { type Manifest, manifestBounds, readManifestList } from "../files/manifest-list.ts";
 import {
   type Catalog,
   currentSchema,
@@ -20,6 +31,7 @@ import {
   type LoadedTable,
   numberProperty,
   type Properties,
+  removalBounds,
   type Schema,
   type Snapshot,
   type Store,
@@ -28,7 +40,7 @@ import {
 } from "../format/index.ts";
 import { deletedRows, writePositions } from "./deleted-rows.ts";
 import { FileMoves } from "./file-moves.ts";
-import { FileIndex, LiveFiles, liveFileOf, positionDeleteSchema } from "./live-files.ts";
+import { FileIndex, type LiveFile, LiveFiles, liveFileOf, positionDeleteSchema } from "./live-files.ts";
 import { type Progress, progressOf } from "./progress.ts";
 
 export interface TablePorts {
@@ -144,8 +156,9 @@ export class TableView implements LoadedTable {
   /** All files of the branch's head. Afterwards, the shared cache has only the manifests of this snapshot. */
   async files(): Promise<LiveFiles> {
     if (this.#files !== null) return this.#files;
-    const read: ManifestCache = new Map();
-    for (const manifest of await this.manifests()) read.set(manifest.manifest_path, await this.filesIn(manifest));
+    const manifests = await this.manifests();
+    const indexes = await sideBySide(manifests, (manifest) => this.filesIn(manifest), manifestBounds);
+    const read: ManifestCache = new Map(manifests.map(({ manifest_path }, at) => [manifest_path, indexes[at]!]));
     this.#cache.clear();
     for (const [path, files] of read) this.#cache.set(path, files);
     this.#files = new LiveFiles([...read.values()]);
@@ -155,6 +168,21 @@ export class TableView implements LoadedTable {
   /** Returns a 1 for each row of the data file that one of these delete files names. */
   deletedRows(file: ContentFile, deletes: readonly ContentFile[]): Promise<Uint8Array> {
     return deletedRows(this.store, file, deletes);
+  }
+
+  /**
+   * Yields data files in their order, each with its deleted rows and the source from which to read it. The next ones are
+   * downloaded meanwhile.
+   */
+  filesAhead(live: LiveFiles, files: Iterable<LiveFile>) {
+    const prepare = async (file: LiveFile) => {
+      const deletes = live.deletes(file);
+      const [deleted, source] = await Promise.all([this.deletedRows(file, deletes), sourceFor(this.store, file)]);
+      return { file, deletes, deleted, source };
+    };
+    const bytesOf = (file: LiveFile): number =>
+      file.record_count + sum([file, ...live.deletes(file)], preloadedBytesOf);
+    return readAhead(files, prepare, { bytesOf });
   }
 
   /** Starts a new Parquet file in the table's current schema, for rows of this partition. */
@@ -214,7 +242,7 @@ export class TableView implements LoadedTable {
   /** Removes files that no snapshot has. If that fails, they are removed as orphans later. */
   async discard(locations: Iterable<string>): Promise<void> {
     try {
-      for (const location of locations) await this.store.remove(location);
+      await sideBySide(locations, (location) => this.store.remove(location), removalBounds);
     } catch (error) {
       this.ports.logger.warn({ table: this.use.name, error: String(error) }, "unused files were not removed");
     }

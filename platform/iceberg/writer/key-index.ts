@@ -143,11 +143,11 @@ export class KeyIndex {
       const schema = selected(view.schema, this.keyIds);
       const keyOf = keyReader(schema, this.keyIds);
       const added = [...live.data.values()].filter((file) => !indexedPaths.has(file.file_path));
-      for (const file of added.sort((one, other) => one.sequence - other.sequence)) {
+      added.sort((one, other) => one.sequence - other.sequence);
+      for await (const { deleted, file, source } of view.filesAhead(live, added)) {
         const number = indexed.nextNumber++;
         this.#files.set(number, file.file_path);
-        const deleted = await view.deletedRows(file, live.deletes(file));
-        const { columns, parts } = await openColumns(view.store, file, schema);
+        const { columns, parts } = await openColumns(source, file, schema);
         for await (const { count, start } of parts)
           for (let at = 0; at < count; at++) {
             if (deleted[start + at] === 1) continue;

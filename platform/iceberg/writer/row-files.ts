@@ -2,7 +2,7 @@
 //
 // A partition's first rows are held as JavaScript values. Once it has `looseRowsMax`, they go into row groups, which
 // hold them by columns as Parquet does. A place is a file's number and a row's position in it, packed into one number.
-import { assert } from "@blumfeld/core/base";
+import { assert, sideBySide } from "@blumfeld/core/base";
 import { parquetSizeOf } from "@blumfeld/file-formats/parquet";
 import type { RowGroup, RowSource } from "@blumfeld/file-formats/parquet-writer";
 import type { FileWriter } from "../files/file-writer.ts";
@@ -129,14 +129,17 @@ export class RowFiles {
   async write(keptBytes = heldBytesMax * 0.75): Promise<void> {
     this.#hasFullGroup = false;
     const largestFirst = [...this.#held].sort(([, one], [, other]) => other.bytes - one.bytes);
-    for (const [name, held] of largestFirst)
-      if (this.heldBytes > keptBytes || held.hasFullGroup) await this.#writeBuffer(name, held);
+    for (const [name, held] of largestFirst) {
+      if (this.heldBytes <= keptBytes && !held.hasFullGroup) continue;
+      if (keptBytes === 0 && !this.#open.has(name) && this.#open.size >= openFilesMax) await this.#closeForRest();
+      await this.#writeBuffer(name, held);
+    }
   }
 
   /** Writes all rows, and closes the files. */
   async finish(): Promise<readonly ContentFile[]> {
     await this.write(0);
-    for (const [name, file] of [...this.#open]) await this.#close(name, file);
+    await this.#closeAll([...this.#open]);
     assert(!this.files.includes(null), "all files are closed");
     return this.files as ContentFile[];
   }
@@ -214,6 +217,17 @@ export class RowFiles {
     this.files.push(null);
     this.#open.set(name, file);
     return file;
+  }
+
+  /** Closes a file for each of the next partitions that need one, all at once. Files with rows to come stay open. */
+  async #closeForRest(): Promise<void> {
+    let neededCount = 0;
+    for (const name of this.#held.keys()) if (!this.#open.has(name) && ++neededCount === openFilesMax) break;
+    await this.#closeAll([...this.#open].filter(([name]) => !this.#held.has(name)).slice(0, neededCount));
+  }
+
+  async #closeAll(files: readonly [string, OpenFile][]): Promise<void> {
+    await sideBySide(files, ([name, file]) => this.#close(name, file));
   }
 
   async #close(name: string, { number, writer }: OpenFile): Promise<void> {

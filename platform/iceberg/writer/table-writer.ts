@@ -3,7 +3,7 @@
 //
 // In a table with keys, a row replaces the one with the same key, and a key's identity is its values as one string. A
 // view is one loaded version of the table. Marks are further state of the caller that is committed with the offsets.
-import { assert } from "@blumfeld/core/base";
+import { assert, sideBySide } from "@blumfeld/core/base";
 import type { ContentFile, NewManifest } from "../files/manifest.ts";
 import {
   FileMissing,
@@ -358,7 +358,7 @@ export class TableWriter {
 async function hasLostFiles({ store }: TableView, { files, manifests }: Batch): Promise<boolean> {
   const locations = [...manifests.map((one) => one.manifest_path), ...files.map((one) => one.file_path)];
   try {
-    for (const location of locations) await store.read(location, { start: 0, end: 1 });
+    await sideBySide(locations, (location) => store.read(location, { start: 0, end: 1 }));
     return false;
   } catch (error) {
     if (error instanceof FileMissing) return true;

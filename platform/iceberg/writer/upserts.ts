@@ -4,7 +4,7 @@
 // wait in `#held`, and are then written to new files, where `changes.keys` has their places. `#index` finds the rows of
 // earlier commits. In a row, `unchanged` stands for a value that the source has omitted, and that comes from the key's
 // former row.
-import { assert, groupBy } from "@blumfeld/core/base";
+import { assert, groupBy, sideBySide } from "@blumfeld/core/base";
 import { readRows } from "../files/file-reader.ts";
 import type { ContentFile } from "../files/manifest.ts";
 import { LakeUnavailable, type Row } from "../format/index.ts";
@@ -180,8 +180,7 @@ export async function deletesFor(view: TableView, index: KeyIndex, files: readon
     });
   }
   const removed: LiveFile[] = changes.isTruncation ? [...live.all] : [];
-  const deletes: ContentFile[] = [];
-  for (const [file, deleted] of positions) {
+  const write = async ([file, deleted]: [ContentFile, number[]]): Promise<ContentFile> => {
     const earlier = live.ownDeletes(file);
     // A reader opens all delete files of a data file, so if there are too many, the new one takes over their rows.
     if (earlier.length >= deleteFilesMax) {
@@ -189,7 +188,8 @@ export async function deletesFor(view: TableView, index: KeyIndex, files: readon
       for (let at = flags.indexOf(1); at >= 0; at = flags.indexOf(1, at + 1)) deleted.push(at);
       removed.push(...earlier);
     }
-    deletes.push(await view.writeDeletes(file, deleted));
-  }
+    return view.writeDeletes(file, deleted);
+  };
+  const deletes = await sideBySide(positions, write, { bytesOf: ([file]) => file.record_count });
   return { deletes, removed, isRebuild };
 }

@@ -1,5 +1,7 @@
 // Reads the tables of an Iceberg catalog. Of a table's metadata only a summary is kept, and none of the keys that come with it.
-import { RestCatalog } from "@blumfeld/catalog/client";
+
+import { loadBounds, RestCatalog } from "@blumfeld/catalog/client";
+import { sideBySide } from "@blumfeld/core/base";
 import {
   childrenOf,
   currentSchema,
@@ -24,7 +26,6 @@ export interface KnownTables {
 }
 
 const tablesMax = 1000;
-const callsAtOnceMax = 8;
 
 const isCatalogError = (error: unknown): error is Error =>
   error instanceof TableProblem || error instanceof LakeUnavailable;
@@ -42,9 +43,7 @@ export async function readTables(target: Target): Promise<KnownTables> {
     throw new ConsoleError("SERVICE_AWAY", error.message, "check the catalog, and the setting blumfeld.catalog.url");
   });
   const leftOut = names.splice(tablesMax).length;
-  const tables: KnownTable[] = [];
-  while (names.length > 0)
-    tables.push(...(await Promise.all(names.splice(0, callsAtOnceMax).map((name) => load(catalog, name)))).flat());
+  const tables = (await sideBySide(names, (name) => load(catalog, name), loadBounds)).flat();
   return { tables, leftOut };
 }
 
