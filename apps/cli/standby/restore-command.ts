@@ -15,7 +15,7 @@ import {
   restoreTargets,
 } from "@blumfeld/standby/restore";
 import { planRole, type RoleRequest, restoreInRole } from "@blumfeld/standby/role";
-import type { BackupStore } from "@blumfeld/standby/stores";
+import { type BackupStore, rememberingStore } from "@blumfeld/standby/stores";
 import { allowLakeTakeOver } from "@blumfeld/standby/warehouse";
 import { bytesText } from "@blumfeld/terminal/bytes-text";
 import { type ConnectionFlags, clientOptionsOf, withConnection } from "@blumfeld/terminal/connection/connection";
@@ -63,7 +63,7 @@ export function createRestoreCommand(io: CliIo): Command {
     .action((place: string, flags: RestoreFlags) =>
       withStoreAt(io, place, flags, async (store) => {
         const target = new Cluster(await clientOptionsOf(io, flags));
-        const problems = await runRestore(io, store, target, flags).finally(() => target.close());
+        const problems = await runRestore(io, rememberingStore(store), target, flags).finally(() => target.close());
         exitIfProblems(flags.acceptLoss === true ? [] : problems);
       }),
     );

@@ -3,7 +3,7 @@ import { areRelatives } from "@blumfeld/core/model";
 import { type Cluster, timeText } from "@blumfeld/standby/base";
 import { interruptedRestores, type RestorePlan } from "@blumfeld/standby/restore";
 import { planRole, roleOf, serviceTopicsOf, setRole } from "@blumfeld/standby/role";
-import type { BackupStore } from "@blumfeld/standby/stores";
+import { type BackupStore, rememberingStore } from "@blumfeld/standby/stores";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import type { CliIo } from "@blumfeld/terminal/io";
 import type { ServiceProcesses } from "../services/service-processes.ts";
@@ -37,7 +37,7 @@ export class StartRestore {
       flags.json === true
         ? { ...given, out: (text: string) => given.out(`${JSON.stringify(JSON.parse(text))}\n`) }
         : given;
-    const store = storeAt(io, place, flags);
+    const store = rememberingStore(storeAt(io, place, flags));
     try {
       return new StartRestore(io, store, { ...flags, yes: true }, await planFor(io, store, flags));
     } catch (error) {

@@ -127,7 +127,7 @@ export const idleMsMax = 60_000;
 /** A file begins with the magic bytes and the length of its header. */
 const prefixBytes = plainMagic.length + 4;
 /** How much is read at first to get a header. Only a longer header needs a second read. */
-const firstReadBytes = 16 * 1024;
+export const firstReadBytes = 16 * 1024;
 const headerBytesMax = 256 * mebibyte;
 
 export const folderOf = (generation: number): string => String(generation).padStart(6, "0");

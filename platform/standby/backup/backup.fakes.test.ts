@@ -1,3 +1,4 @@
+import { sleep } from "@blumfeld/core/base";
 import { expect, test, vi } from "vitest";
 import { stateTopic } from "../base/index.ts";
 import { problemLines } from "../inventory/test-support/steps.ts";
@@ -282,10 +283,11 @@ test(
     await expect(once(fakes, { beginsGeneration: true })).rejects.toThrow("broken");
     leap(10);
     vi.spyOn(store, "remove").mockRejectedValueOnce(new Error("broken"));
-    await expect(open(fakes, { retentionMs: 1 })).rejects.toThrow("broken");
+    await expect(once(fakes, { retentionMs: 1 })).rejects.toThrow("broken");
     await store.remove("000001/expired");
     vi.mocked(store.remove).mockRejectedValueOnce(noSpace);
     const backup = await open(fakes, { retentionMs: 1 });
+    await fakes.wait(1);
     expect(logged).toHaveLength(3);
     create.mockRejectedValue(noSpace);
     source.timers.after(1_500, () => backup.stop());
@@ -398,5 +400,41 @@ test(
     await fakes.store.create(fileName({ generation: 2, sequence: 0 }), [Buffer.from("damaged")]);
     await once(fakes);
     expect(await filesIn(fakes)).toBe("1:2 2:1 3:1");
+  }),
+);
+
+test(
+  "checkpoints go on during a deletion, which a stop interrupts and the next start finishes",
+  withFakes(async (fakes) => {
+    const { leap, source, store, wait } = fakes;
+    source.write("a");
+    await once(fakes);
+    for (let at = 0; at < 320; at++) await store.create(`000001/${at}.lake`, []);
+    await once(fakes, { beginsGeneration: true });
+    leap(60_000);
+    const remove = store.remove.bind(store);
+    const slow = vi.spyOn(store, "remove").mockImplementation(async (name) => {
+      if (name.startsWith("000001/")) await sleep(source.timers, 1_000);
+      return remove(name);
+    });
+    const backup = await open(fakes, { retentionMs: 30_000 });
+    const running = backup.run();
+    for (const _ of [1, 2, 3]) {
+      source.write("a");
+      await wait(1_001);
+      expect(source.clock.wallMs() - backup.checkpointMs!).toBeLessThan(1_000);
+    }
+    backup.stop();
+    await wait(1_000);
+    await running;
+    const left = await store.files("000001");
+    expect([left.length, left.includes("expired"), await filesIn(fakes)]).toEqual([
+      322 - 4 * 32,
+      true,
+      expect.stringMatching(/^2:\d 3:\d$/),
+    ]);
+    slow.mockRestore();
+    await once(fakes);
+    expect(await store.files("000001")).toEqual([]);
   }),
 );

@@ -39,9 +39,9 @@ import {
   newestHeader,
   orDamage,
 } from "./contents.ts";
+import { Expiry } from "./expiry.ts";
 import { GenerationWriter, type WriterParts } from "./generation-writer.ts";
 import { lostEnd, MarkWriter, readMark } from "./newest-mark.ts";
-import { removeExpired, removeGeneration } from "./removal.ts";
 import { requireNoSuccessor, requireSuccessor } from "./succession.ts";
 import { surveyOf } from "./survey.ts";
 
@@ -72,6 +72,7 @@ export class Backup {
   readonly #source: Cluster;
   readonly #parts: WriterParts;
   readonly #mark: MarkWriter;
+  readonly #expiry: Expiry;
   readonly #stopping = new AbortController();
   /** The current generation, and its successor while that is catching up. */
   #writers: GenerationWriter[] = [];
@@ -109,9 +110,15 @@ export class Backup {
       writer: random.bytes(8).toString("hex"),
       intervalMs: () => (this.#isOnce ? null : options.intervalMs),
       onStoreFailure,
-      makeRoom: () => this.#makeRoom(),
+      makeRoom: async () => void this.#makeRoom(),
     };
     this.#mark = new MarkWriter(options.store, options.logger);
+    this.#expiry = new Expiry({
+      store: options.store,
+      signal: this.#stopping.signal,
+      onRemoved: (generation) => this.#firstCheckpoints.delete(generation),
+      onFailure: (failure) => this.#noteFailure(failure),
+    });
   }
 
   /** Rejects if the source or the store cannot be reached, or if the place is of a cluster that the source has not replaced. */
@@ -121,8 +128,7 @@ export class Backup {
       await backup.#open();
       return backup;
     } catch (error) {
-      await backup.#source.close();
-      options.store.close();
+      await backup.#release();
       throw error;
     }
   }
@@ -216,6 +222,8 @@ export class Backup {
     // notices.
     this.#state = null;
     try {
+      // A single run does not repeat a failed write, so it needs the room first.
+      await this.#expiry.ended();
       let completeCount = 0;
       let progressMs = clock.monotonicMs();
       // A restore takes transactions only if a further checkpoint follows them. While one is owed, the backup is not
@@ -223,6 +231,7 @@ export class Backup {
       while (completeCount < (this.#isSettled ? 1 : 2)) {
         const bytesBefore = this.copiedBytes;
         const isComplete = await this.#round();
+        await this.#expiry.ended();
         onProgress(this.status);
         if (isComplete) completeCount++;
         if (isComplete || this.copiedBytes > bytesBefore) progressMs = clock.monotonicMs();
@@ -269,6 +278,7 @@ export class Backup {
       if (!(error instanceof StoreFailure)) throw error;
       // The place may be too full even for the lock.
       await this.#readGenerations();
+      await this.#expiry.ended();
       await store.prepareWriting();
     });
     const generations = await this.#readGenerations();
@@ -301,7 +311,7 @@ export class Backup {
     if (await isBlumfeld(source)) this.#state = new StateWriter(source);
   }
 
-  /** Makes sure that this cluster may use the place, deletes what has expired, and returns the other generations. */
+  /** Makes sure that this cluster may use the place, begins to delete what has expired, and returns the rest. */
   async #readGenerations(): Promise<Generation[]> {
     const { store } = this.#options;
     const source = this.#source;
@@ -318,9 +328,9 @@ export class Backup {
     const newest = headers.at(-1);
     if (newest !== undefined && !isOwn(newest)) await requireSuccessor(store, source, newest, headers.some(isOwn));
     this.#lastForeignGeneration = headers.findLast((header) => !isOwn(header))?.generation ?? 0;
-    if (generations.length < this.#firstCheckpoints.size) await removeExpired(store);
-    await this.#makeRoom();
-    return generations.filter(({ generation }) => this.#firstCheckpoints.has(generation));
+    this.#expiry.hasLeftovers = generations.length < this.#firstCheckpoints.size;
+    const expired = this.#makeRoom();
+    return generations.filter(({ generation }) => !expired.includes(generation));
   }
 
   get #nextGeneration(): number {
@@ -365,7 +375,7 @@ export class Backup {
       const isReplaced = await this.#replaceIfFilesLost();
       if (isReplaced) return false;
       this.#changeGenerations();
-      await this.#makeRoom();
+      this.#makeRoom();
       await this.#moveMark();
     } catch (error) {
       if (!(error instanceof StoreFailure)) throw error;
@@ -435,21 +445,21 @@ export class Backup {
     } else if (successor === undefined && isCurrentTooOld) this.#beginGeneration();
   }
 
-  /** Deletes the generations that no restore within the retention needs. The backup goes on if that fails. */
-  async #makeRoom(): Promise<void> {
+  /**
+   * Begins to delete the generations that no restore within the retention needs, and returns them. The backup goes on
+   * meanwhile, and also if that fails.
+   */
+  #makeRoom(): number[] {
     const horizonMs = this.#horizonMs;
     // The newest generation that began before the horizon covers the whole retention.
     const oldestNeeded = [...this.#firstCheckpoints].findLast(([, ms]) => ms !== null && ms < horizonMs)?.[0] ?? 0;
-    try {
-      for (const generation of [...this.#firstCheckpoints.keys()].filter((one) => one < oldestNeeded)) {
-        assert(this.#firstCheckpoints.get(oldestNeeded) != null, "a complete generation stays when an older one goes");
-        await removeGeneration(this.#options.store, generation);
-        this.#firstCheckpoints.delete(generation);
-      }
-    } catch (error) {
-      if (!(error instanceof StoreFailure)) throw error;
-      this.#noteFailure(error);
+    const expired = [...this.#firstCheckpoints.keys()].filter((one) => one < oldestNeeded);
+    for (const generation of expired) {
+      assert(this.#firstCheckpoints.get(oldestNeeded) != null, "a complete generation stays when an older one goes");
+      this.#firstCheckpoints.set(generation, null);
     }
+    this.#expiry.begin(expired);
+    return expired;
   }
 
   /** Notes why the backup fails, or with null that it works. The time of the first failure in a row is kept. */
@@ -504,8 +514,13 @@ export class Backup {
 
   async #close(): Promise<void> {
     await this.#report(true);
+    await this.#release();
+  }
+
+  async #release(): Promise<void> {
+    this.#stopping.abort();
     await Promise.all([this.#source.close(), this.#state?.close()]);
-    this.#options.store.close();
+    await this.#expiry.ended().finally(() => this.#options.store.close());
   }
 }
 

@@ -6,7 +6,6 @@ import {
   listGenerations,
   newestHeader,
   orDamage,
-  readAhead,
   remarkOf,
   requireGenerations,
 } from "./contents.ts";
@@ -42,16 +41,6 @@ test("the listed times are those of intact checkpoints that can be restored", as
     [3, 5],
   ]);
   expect((await newestHeader(backup.store, within))?.atMs).toBe(5);
-});
-
-test("reading stays the given number of items ahead", async () => {
-  const events: number[] = [];
-  for await (const item of readAhead([1, 2, 3, 4], 2, async (one) => {
-    events.push(one);
-    return one;
-  }))
-    events.push(-item);
-  expect(events).toEqual([1, 2, 3, -1, 4, -2, -3, -4]);
 });
 
 test("an empty place is refused, and the first file counts once it is there", async () => {

@@ -2,7 +2,9 @@
 //
 // A *generation* is a folder of numbered files that begins with a full copy of the cluster. A file's header lists what
 // has changed since the previous file. At a fixed interval, a *full* header lists everything.
+
 import type { Acl } from "@blumfeld/client";
+import { readAhead, sideBySide } from "@blumfeld/core/base";
 import { CopyFailure, type Group, type Problem } from "../base/index.ts";
 import { type BackupStore, DamagedFile } from "../stores/store.ts";
 import type { SavedWarehouse } from "../warehouse/index.ts";
@@ -76,14 +78,12 @@ export const generationFolders = async (store: BackupStore): Promise<string[]> =
 
 /** Lists the generations that have files and are not being deleted, the oldest first. */
 export async function listGenerations(store: BackupStore): Promise<Generation[]> {
-  const generations: Generation[] = [];
-  for (const folder of await generationFolders(store)) {
+  const listed = await sideBySide(await generationFolders(store), async (folder): Promise<Generation[]> => {
     const names = await store.files(folder);
-    if (names.includes(expiredMark)) continue;
-    const last = names.findLast(isBackupFile);
-    if (last !== undefined) generations.push({ generation: Number(folder), lastSequence: Number.parseInt(last, 10) });
-  }
-  return generations;
+    const last = names.includes(expiredMark) ? undefined : names.findLast(isBackupFile);
+    return last === undefined ? [] : [{ generation: Number(folder), lastSequence: Number.parseInt(last, 10) }];
+  });
+  return listed.flat();
 }
 
 /** Like `listGenerations`, but throws if there is none. */
@@ -108,29 +108,9 @@ export async function hasFile(store: BackupStore, at: FilePlace): Promise<boolea
   return (await orDamage(store.read(fileName(at), 1))) instanceof Buffer;
 }
 
-/** Yields the results of `read` in the order of the items, while up to `count` further ones are already being read. */
-export async function* readAhead<Item, Result>(
-  items: Iterable<Item> | AsyncIterable<Item>,
-  count: number,
-  read: (item: Item) => Promise<Result>,
-): AsyncGenerator<Result> {
-  const started: Promise<Result>[] = [];
-  for await (const item of items) {
-    const reading = read(item);
-    // Its failure is thrown when its turn comes.
-    reading.catch(() => {});
-    started.push(reading);
-    if (started.length > count) yield* started.splice(0, 1);
-  }
-  yield* started;
-}
-
 export function* sequencesBetween(first: number, last: number): Generator<number> {
   for (let sequence = first; sequence <= last; sequence++) yield sequence;
 }
-
-/** A bucket takes long for each request, but serves many at once. */
-export const headersAhead = 16;
 
 /** Yields the headers of the files from `first` to `last`, and an error in place of each damaged one. */
 export function headersOf(
@@ -139,9 +119,7 @@ export function headersOf(
   first: number,
   last: number,
 ): AsyncGenerator<FileHeader | DamagedFile> {
-  return readAhead(sequencesBetween(first, last), headersAhead, (sequence) =>
-    orDamage(readHeader(store, { generation, sequence })),
-  );
+  return readAhead(sequencesBetween(first, last), (sequence) => orDamage(readHeader(store, { generation, sequence })));
 }
 
 /** Returns the contents as of one file. It applies the headers from the last full one that is intact. */
@@ -199,6 +177,6 @@ export async function* headersBackFrom(
   last: number,
 ): AsyncGenerator<FileHeader> {
   const read = (distance: number) => orDamage(readHeader(store, { generation, sequence: last - distance }));
-  for await (const header of readAhead(sequencesBetween(0, last), headersAhead, read))
+  for await (const header of readAhead(sequencesBetween(0, last), read))
     if (!(header instanceof DamagedFile)) yield header;
 }

@@ -61,7 +61,7 @@ export interface WriterParts {
   readonly intervalMs: () => number | null;
   /** Called with each failure of the store, and with null when a write has succeeded. Returns whether to try again. */
   readonly onStoreFailure: (failure: StoreFailure | null) => boolean;
-  /** Deletes what has expired. It is called between two attempts to write, because the store may be full. */
+  /** Begins to delete what has expired. It is called between two attempts to write, because the store may be full. */
   readonly makeRoom: () => Promise<void>;
 }
 
@@ -71,7 +71,7 @@ interface CopiedTopic {
 }
 
 /** A file is held in memory until it is stored. */
-const fileBytesUsual = 8 * mebibyte;
+export const fileBytesUsual = 8 * mebibyte;
 const retryMs = 1_000;
 const noticesMax = 1_000;
 

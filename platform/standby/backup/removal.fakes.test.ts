@@ -31,3 +31,15 @@ test(
     expect((await planRemoval(store, 3)).isUnfinished).toBe(true);
   }),
 );
+
+test(
+  "without room for the mark, one file is removed at a time",
+  withFakes(async ({ store }) => {
+    const backup = new WrittenBackup("delete", store);
+    for (const atMs of [1, 2, 3]) await backup.add(atMs);
+    vi.spyOn(store, "create").mockRejectedValue(new StoreFailure("it", new Error("full")));
+    vi.spyOn(store, "remove").mockRejectedValueOnce(new Error("killed"));
+    await expect(removeGeneration(store, 1)).rejects.toThrow("killed");
+    expect(await store.files("000001")).toHaveLength(3);
+  }),
+);

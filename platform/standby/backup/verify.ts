@@ -2,21 +2,16 @@
 //
 // A backup has *generations*: folders of numbered files, each beginning with a full copy of the cluster. A *chunk* is
 // the batches of one partition in a file. A *checkpoint* is a file with which the backup had caught up with its source.
+
 import { gunzipSync } from "node:zlib";
+import { readAhead } from "@blumfeld/core/base";
 import type { Problem } from "../base/index.ts";
 import { wholeBatches } from "../copy/index.ts";
 import { type BackupStore, DamagedFile, fileBytesMax } from "../stores/store.ts";
 import { checkWarehouse } from "../warehouse/index.ts";
 import { fileName, folderOf, type ReadChunk, readFile } from "./backup-file.ts";
-import {
-  Contents,
-  type Generation,
-  orDamage,
-  partitionKey,
-  readAhead,
-  requireGenerations,
-  sequencesBetween,
-} from "./contents.ts";
+import { Contents, type Generation, orDamage, partitionKey, requireGenerations, sequencesBetween } from "./contents.ts";
+import { fileBytesUsual } from "./generation-writer.ts";
 import { lostEnd, markRemarks, type NewestMark, readMark } from "./newest-mark.ts";
 
 export interface VerifiedGeneration {
@@ -35,7 +30,6 @@ export interface VerifiedGeneration {
 }
 
 const shownDamagesMax = 20;
-const filesAhead = 2;
 
 /** Checks all generations of a backup. Damage is reported in the result, and does not end the check. */
 export async function verifyBackup(
@@ -61,7 +55,11 @@ export async function verifyBackup(
 }
 
 /** This also covers the files that only earlier moments need. Each is in gzip, which has a checksum. */
-async function* damagedLakeFiles(store: BackupStore, folder: string): AsyncGenerator<DamagedFile> {
+async function* damagedLakeFiles(
+  store: BackupStore,
+  folder: string,
+  bytesOf: (name: string) => number,
+): AsyncGenerator<DamagedFile> {
   const check = async (name: string): Promise<void> => {
     const bytes = await store.read(name);
     try {
@@ -70,8 +68,8 @@ async function* damagedLakeFiles(store: BackupStore, folder: string): AsyncGener
       throw new DamagedFile(store, name, `is damaged: ${(error as Error).message}`);
     }
   };
-  const names = (await store.files(folder)).filter((name) => name.endsWith(".lake"));
-  for await (const outcome of readAhead(names, filesAhead, (name) => orDamage(check(`${folder}/${name}`))))
+  const names = (await store.files(folder)).filter((name) => name.endsWith(".lake")).map((name) => `${folder}/${name}`);
+  for await (const outcome of readAhead(names, (name) => orDamage(check(name)), { bytesOf }))
     if (outcome instanceof DamagedFile) yield outcome;
 }
 
@@ -108,8 +106,12 @@ async function verifyGeneration(
     }
     return damage === null && nextOffset === endOffset ? null : "have a damaged batch";
   };
+  const folder = folderOf(generation);
+  const sizes = await store.sizes?.(folder);
+  const sizeOf = (name: string): number => sizes?.get(name.slice(folder.length + 1)) ?? fileBytesUsual;
+  const bytesOf = (sequence: number): number => sizeOf(fileName({ generation, sequence }));
   const read = (sequence: number) => orDamage(readFile(store, { generation, sequence }, () => true));
-  for await (const file of readAhead(sequencesBetween(0, lastSequence), filesAhead, read)) {
+  for await (const file of readAhead(sequencesBetween(0, lastSequence), read, { bytesOf })) {
     onFile();
     if (file instanceof DamagedFile) {
       noteDamage(file.message);
@@ -127,10 +129,9 @@ async function verifyGeneration(
     }
     if (header.isCheckpoint && totals.damageCount === 0) intactUntilMs = header.atMs;
   }
-  const folder = folderOf(generation);
   const lostTables = contents.warehouse === undefined ? [] : await checkWarehouse(store, folder, contents.warehouse);
   for (const { text } of lostTables) noteDamage(text);
-  for await (const { message } of damagedLakeFiles(store, folder)) noteDamage(message);
+  for await (const { message } of damagedLakeFiles(store, folder, sizeOf)) noteDamage(message);
   return {
     generation,
     fileCount: lastSequence + 1,

@@ -151,19 +151,17 @@ test(
 );
 
 test(
-  "the memory of a file is used again once its requests have ended",
+  "the memory of a large file is used again once its requests have ended",
   withFakes(async (fakes) => {
     const all = [0, 1, 2, 3, 4, 5, 6];
-    const { backup, copy, offsets } = await restoring(
+    const { backup, log, offsets } = await restoring(
       fakes,
       all.map((offset) => plain(offset)),
     );
+    const plan = await backup.plan();
+    const files = plan.files.map((file) => ({ ...file, otherBytes: 15 * 2 ** 20 }));
     const read = vi.spyOn(backup.store, "read");
-    const bufferCount = () => new Set(read.mock.calls.map(([, , memory]) => memory).filter(Boolean)).size;
-    await copy();
-    expect([offsets(), bufferCount()]).toEqual([all, 4]);
-    read.mockClear();
-    await backup.plan();
-    expect(bufferCount()).toBe(3);
+    await copyRecords(backup.store, fakes.target, { ...plan, files }, new Map([["0-0", log]]), { acceptsLoss: false });
+    expect([offsets(), new Set(read.mock.calls.map(([, , memory]) => memory)).size]).toEqual([all, 4]);
   }),
 );

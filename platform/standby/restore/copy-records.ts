@@ -3,22 +3,21 @@
 // A *chunk* is the batches of one partition in a backup file, and a *piece* is as many of them as fit into one request.
 // A log's `sentOffset` is where it ends once all requests that were sent have succeeded.
 
-import { groupBy, rareBranch, sum } from "@blumfeld/core/base";
+import { groupBy, rareBranch, readAhead, sum } from "@blumfeld/core/base";
 import { batchSizeAt, RecordBatchView, topicPartitionKey } from "@blumfeld/core/model";
 import {
   fileName,
-  headersAhead,
+  firstReadBytes,
   orDamage,
   partitionKey,
   type ReadChunk,
-  readAhead,
   readFile,
   readHeader,
 } from "../backup/index.ts";
 import { type Cluster, CopyFailure, fillerBatch, turnIntoAbort } from "../base/index.ts";
 import { type Append, appendAll, appendCopies, contiguousBuffers } from "../copy/index.ts";
 import { type BackupStore, DamagedFile } from "../stores/store.ts";
-import { reusedBytesFor } from "./file-check.ts";
+import { FileMemory } from "./file-memory.ts";
 import type { PlannedFile } from "./history.ts";
 import type { PlannedPartition, RestorePlan } from "./plan.ts";
 import type { RestoreOptions } from "./restore.ts";
@@ -30,7 +29,6 @@ export interface RestoredLog extends Pick<Append, "topic" | "partition" | "follo
 
 /** A broker reuses its buffers for requests up to a mebibyte, and allocates one for each larger request. */
 const requestBytesMax = 960 * 1024;
-const filesAhead = 2;
 
 /**
  * Reads the plan's files in their order, and appends their batches to the logs. A file's memory is reused once its
@@ -50,20 +48,25 @@ export async function copyRecords(
     if (!acceptsLoss) throw damage;
     damages.push(damage.message);
   };
-  const reusedBytes = reusedBytesFor(files);
-  const spareMemory: Buffer[] = [];
-  /** The plan has not read the headers of old files. They show which files need not be read. */
-  const look = async ({ bytes, isUnread, sequence }: PlannedFile) => {
-    const header = isUnread ? await orDamage(readHeader(store, { generation, sequence })) : null;
+  const buffers = new FileMemory(files);
+  /**
+   * The plan has not read the headers of old files. They show which files need not be read. A small file takes no longer
+   * than its header.
+   */
+  const look = async (planned: PlannedFile) => {
+    const { bytes, isUnread, sequence } = planned;
+    const header =
+      isUnread && bytes > firstReadBytes ? await orDamage(readHeader(store, { generation, sequence })) : null;
     const isSkipped =
       header !== null &&
       !(header instanceof DamagedFile) &&
       !header.chunks.some(([topic, partition, endOffset]) => isNeeded({ topic, partition, endOffset }, logs));
-    return { bytes, isSkipped, sequence };
+    return { ...planned, isSkipped };
   };
-  const read = async ({ bytes, isSkipped, sequence }: Awaited<ReturnType<typeof look>>) => {
-    const memory = spareMemory.pop() ?? Buffer.allocUnsafeSlow(reusedBytes);
-    if (isSkipped) return { bytes, file: null, memory };
+  const read = async (planned: Awaited<ReturnType<typeof look>>) => {
+    const { bytes, isSkipped, sequence } = planned;
+    if (isSkipped) return { bytes, file: null, memory: undefined };
+    const memory = buffers.take(planned);
     const file = await orDamage(readFile(store, { generation, sequence }, (topic) => numbers.has(topic), memory));
     return { bytes, file, memory };
   };
@@ -72,7 +75,7 @@ export async function copyRecords(
   let sending: Promise<void> = Promise.resolve();
   let previousFileMemory: Buffer | undefined;
   try {
-    for await (const { bytes, file, memory } of readAhead(readAhead(files, headersAhead, look), filesAhead, read)) {
+    for await (const { bytes, file, memory } of readAhead(readAhead(files, look), read, buffers.bounds)) {
       const previousFileSent = sending;
       if (file instanceof DamagedFile) onDamage(file);
       else if (file !== null) {
@@ -87,7 +90,7 @@ export async function copyRecords(
       }
       await previousFileSent;
       // The previous file's requests have ended now, so the next read may overwrite its memory.
-      if (previousFileMemory !== undefined) spareMemory.push(previousFileMemory);
+      buffers.giveBack(previousFileMemory);
       previousFileMemory = memory;
       doneBytes += bytes;
       onProgress?.(doneBytes, totalBytes);

@@ -1,34 +1,24 @@
 // Looks for damage in the files of a restore before anything is written. Reading a huge backup twice would double the
 // outage, so this checks the names and sizes of all files, and the content of a bounded amount.
-import { mebibyte, sum } from "@blumfeld/core/base";
+import { mebibyte, readAhead, sum } from "@blumfeld/core/base";
 import {
   fileName,
   folderOf,
   type OnDamage,
   orDamage,
   type ReadChunk,
-  readAhead,
   readFile,
   sequencesBetween,
 } from "../backup/index.ts";
 import { type BackupStore, DamagedFile, MissingFile } from "../stores/store.ts";
 import { checkWarehouse } from "../warehouse/index.ts";
+import { FileMemory } from "./file-memory.ts";
 import type { History, PlannedFile } from "./history.ts";
 import type { RestoreRequest } from "./moment.ts";
 import type { PlannedTopic, RestorePlan } from "./plan.ts";
 
 const checkedBytesMax = 256 * mebibyte;
 const checkedFilesMax = 1024;
-const filesAhead = 2;
-/** Room for a file of the usual size. New memory for each file would keep the garbage collector busy. */
-const reusedBytesMax = 16 * mebibyte;
-
-/** The size of the buffers into which these files are read. A store allocates its own for a file that does not fit. */
-export function reusedBytesFor(files: readonly PlannedFile[]): number {
-  const largest = files.reduce((most, { bytes }) => Math.max(most, bytes), 0);
-  // An encrypted file is somewhat larger than its content.
-  return Math.min(reusedBytesMax, 2 * largest);
-}
 
 /** Checks and returns the files with the records of a plan. Those in `scanned` have been read already. */
 export async function checkedFiles(
@@ -113,15 +103,14 @@ export async function readFiles(
   files: readonly PlannedFile[],
   { isNeeded, onBatches, onDamage, onProgress, topics }: FileReading,
 ): Promise<void> {
-  const reusedBytes = reusedBytesFor(files);
-  const spareMemory: Buffer[] = [];
+  const buffers = new FileMemory(files);
   const read = async (file: PlannedFile) => {
-    const memory = spareMemory.pop() ?? Buffer.allocUnsafeSlow(reusedBytes);
+    const memory = buffers.take(file);
     const place = { generation, sequence: file.sequence };
     return { file, memory, content: await orDamage(readFile(store, place, (topic) => topics.has(topic), memory)) };
   };
   let doneCount = 0;
-  for await (const { content, file, memory } of readAhead(files, filesAhead, read)) {
+  for await (const { content, file, memory } of readAhead(files, read, buffers.bounds)) {
     doneCount++;
     onProgress?.(doneCount, files.length);
     if (content instanceof DamagedFile) onDamage(content);
@@ -130,6 +119,6 @@ export async function readFiles(
         if (chunk.batches === null) onDamage(new DamagedFile(store, fileName(content.header), "has damaged records"));
         else onBatches?.(file, chunk, chunk.batches);
       }
-    spareMemory.push(memory);
+    buffers.giveBack(memory);
   }
 }

@@ -19,6 +19,8 @@ export interface PlannedFile {
   /** The index of the checkpoint that this file is or leads to. */
   readonly checkpointIndex: number;
   readonly bytes: number;
+  /** The bytes of the other topics, which are read with the file. */
+  readonly otherBytes?: number;
   readonly hasTransactions: boolean;
   /** True for a file before the history. It may have nothing to restore, and `bytes` is its whole size. */
   readonly isUnread?: boolean;
@@ -143,6 +145,7 @@ export async function readHistory(
         sequence: header.sequence,
         checkpointIndex: checkpoints.length,
         bytes,
+        otherBytes: sum(header.chunks, ([, , , size]) => size) - bytes,
         hasTransactions: chunks.some(([, , , , , hasTransactions]) => hasTransactions),
       });
     if (!header.isCheckpoint) continue;

@@ -2,6 +2,7 @@
 //
 // A *generation* is a series of backup files that begins with a full copy, and can be restored from its first
 // *checkpoint* on, when that copy was complete. The *moment* is the point in time that is restored.
+import { sideBySide } from "@blumfeld/core/base";
 import {
   contentsAt,
   type FileHeader,
@@ -48,12 +49,10 @@ export async function chooseMoment(
   onDamage: OnDamage,
 ): Promise<{ atMs: number; generation: Generation; newest: FileHeader; latest: FileHeader; newestMs: number }> {
   const mark = await readMark(store);
-  const all: { generation: Generation; newest: FileHeader }[] = [];
   // `within` is set when an interrupted restore continues, which must use the same files as before.
-  for (const generation of request.within ? [request.within] : await requireGenerations(store)) {
-    const newest = await newestHeader(store, generation);
-    if (newest !== null) all.push({ generation, newest });
-  }
+  const listed = request.within ? [request.within] : await requireGenerations(store);
+  const headers = await sideBySide(listed, (generation) => newestHeader(store, generation));
+  const all = headers.flatMap((newest, at) => (newest === null ? [] : { generation: listed[at]!, newest }));
   const complete = all.filter(({ newest }) => newest.firstCheckpointMs !== null);
   const usable = complete.length > 0 ? complete : all;
   const [oldest] = usable;

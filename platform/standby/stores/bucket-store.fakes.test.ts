@@ -1,3 +1,5 @@
+import { withFailureClass } from "@blumfeld/core/base";
+import { RemoteStorageError } from "@blumfeld/core/tiering";
 import { S3Objects } from "@blumfeld/host/remote";
 import { expect, test, vi } from "vitest";
 import { BucketStore } from "./bucket-store.ts";
@@ -46,4 +48,13 @@ test("a write is conditional, and only a failed condition means that the name is
   });
   store.close();
   expect(close).toHaveBeenCalledOnce();
+});
+
+test.each([
+  ["unavailable", "check the network"],
+  ["configuration", "the keys and their permissions"],
+] as const)("the advice for a failure of the class %s is: %s", async (failureClass, advice) => {
+  const failure = withFailureClass(new RemoteStorageError("no"), failureClass);
+  using _ = vi.spyOn(S3Objects.prototype, "remove").mockRejectedValue(failure);
+  await expect(newStore().remove("a/1")).rejects.toMatchObject({ nextStep: expect.stringContaining(advice) });
 });

@@ -1,7 +1,7 @@
 // A backup in a folder. A file is written under a temporary name, synced, and only then renamed, so a crash leaves no
 // partly written one.
 import { dirname } from "node:path";
-import { type Disk, DiskError, type DiskLock } from "@blumfeld/core/base";
+import { type Disk, DiskError, type DiskLock, OneAtATime } from "@blumfeld/core/base";
 import { CopyFailure } from "../base/failure.ts";
 import { type BackupStore, fileBytesMax, StoreFailure } from "./store.ts";
 
@@ -10,6 +10,8 @@ const draftName = "draft.tmp";
 export class FolderStore implements BackupStore {
   readonly place: string;
   readonly #disk: Disk;
+  /** All files are written under the same temporary name. */
+  readonly #drafts = new OneAtATime();
   #lock: DiskLock | null = null;
 
   constructor(disk: Disk, folder: string) {
@@ -37,6 +39,10 @@ export class FolderStore implements BackupStore {
    * name is taken.
    */
   create(name: string, pieces: readonly Buffer[]): Promise<boolean> {
+    return this.#drafts.run(() => this.#create(name, pieces));
+  }
+
+  #create(name: string, pieces: readonly Buffer[]): Promise<boolean> {
     return this.#run(async (disk) => {
       const path = `${this.place}/${name}`;
       const folder = dirname(path);

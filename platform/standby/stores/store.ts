@@ -1,5 +1,7 @@
 // Where the files of a backup lie. A name has one folder, as in `000001/0000000000.backup`.
-import { mebibyte } from "@blumfeld/core/base";
+
+import { isUnavailable, mebibyte } from "@blumfeld/core/base";
+import { RemoteStorageError } from "@blumfeld/core/tiering";
 import { CopyFailure } from "../base/failure.ts";
 
 export interface BackupStore {
@@ -26,16 +28,19 @@ export interface BackupStore {
   close(): void;
 }
 
+function adviceFor(cause: unknown): string {
+  if (!(cause instanceof RemoteStorageError)) return "check the place, its free space and the permissions";
+  return isUnavailable(cause)
+    ? "check the network and the bucket's server, and run the command again"
+    : "check the bucket's name and endpoint, the keys and their permissions";
+}
+
 /** The disk or the bucket has failed. The same call may succeed later. */
 export class StoreFailure extends CopyFailure {
   override readonly name = "StoreFailure";
 
   constructor(place: string, cause: unknown) {
-    super(
-      `the backup in ${place} cannot be reached: ${(cause as Error).message}`,
-      "check the place, its free space and the permissions",
-      { cause },
-    );
+    super(`the backup in ${place} cannot be reached: ${(cause as Error).message}`, adviceFor(cause), { cause });
   }
 }
 

@@ -1,10 +1,13 @@
 // Copies the files of one lake table that a target lacks. Files never change, so their locations tell what is new.
+
 import type { SizedFile } from "@blumfeld/catalog/delivery";
+import { mebibyte, sideBySide } from "@blumfeld/core/base";
 import { FileMissing, type FileSource, parseMetadataFile, readMetadata, type Snapshot } from "@blumfeld/iceberg/format";
-import { snapshotsByNeed, TableFiles } from "@blumfeld/iceberg/recovery";
+import { type ListedManifest, snapshotsByNeed, TableFiles } from "@blumfeld/iceberg/recovery";
 
 export interface FileTarget {
   has(location: string): boolean;
+  /** It is called for several files at once. */
   put(file: SizedFile): Promise<void>;
 }
 
@@ -14,6 +17,9 @@ export interface CopiedTable {
   readonly snapshotCount: number;
   readonly locations: ReadonlySet<string>;
 }
+
+/** A file up to this size is read before the target's turn. A larger one is read in chunks of this size at most. */
+const wholeBytesMax = 8 * mebibyte;
 
 const fileOf = (location: string, bytes: Buffer): SizedFile => ({
   location,
@@ -40,35 +46,51 @@ export class TableCopier {
     if (this.copied?.metadataFile === metadataFile && target.has(metadataFile)) return this.copied;
     const bytes = await this.#source.read(metadataFile);
     const snapshots = snapshotsByNeed(readMetadata(parseMetadataFile(metadataFile, bytes)));
-    const locations = new Set([metadataFile]);
-    let count = 0;
-    try {
-      for (const snapshot of snapshots.slice(0, snapshotCount)) {
-        await this.#copySnapshot(snapshot, target, locations);
-        count++;
+    const wanted = snapshots.slice(0, snapshotCount);
+    let count = wanted.length;
+    /** Does work for the snapshot at this index, unless the copy ends before it. */
+    const forSnapshot = async <Result>(index: number, work: () => Promise<Result>): Promise<Result | null> => {
+      try {
+        return index < count ? await work() : null;
+      } catch (error) {
+        if (!(error instanceof FileMissing) || index < (snapshotCount ?? 1)) throw error;
+        count = Math.min(count, index);
+        return null;
       }
-    } catch (error) {
-      if (!(error instanceof FileMissing) || count < (snapshotCount ?? 1)) throw error;
-    }
+    };
+    const lists = await sideBySide(wanted.entries(), ([index, snapshot]) =>
+      forSnapshot(index, () => this.#files.manifestsOf(snapshot)),
+    );
+    const needed = neededFiles(wanted.slice(0, count), lists);
+    await sideBySide(
+      [...needed].filter(([location]) => !target.has(location)),
+      ([location, { index, size }]) => forSnapshot(index, () => this.#copyFile(location, size, target)),
+      { bytesOf: ([, { size = 0 }]) => Math.min(size, wholeBytesMax) },
+    );
     if (!target.has(metadataFile)) await target.put(fileOf(metadataFile, bytes));
+    const locations = new Set([metadataFile, ...needed.keys()]);
     this.#files.keepOnly(locations);
     this.copied = { metadataFile, snapshotCount: count, locations };
     return this.copied;
   }
 
-  async #copySnapshot(snapshot: Snapshot, target: FileTarget, done: Set<string>): Promise<void> {
-    const source = this.#source;
-    const copyFile = async (location: string, size?: number): Promise<void> => {
-      done.add(location);
-      if (target.has(location)) return;
-      const read = (start: number, end: number) => source.read(location, { start, end });
-      await target.put(size === undefined ? fileOf(location, await source.read(location)) : { location, size, read });
-    };
-    for (const manifest of await this.#files.manifestsOf(snapshot)) {
-      if (done.has(manifest.location)) continue;
-      for (const [location, size] of manifest.files) await copyFile(location, size);
-      await copyFile(manifest.location);
-    }
-    await copyFile(snapshot["manifest-list"]);
+  async #copyFile(location: string, size: number | undefined, target: FileTarget): Promise<void> {
+    const read = (start: number, end: number) => this.#source.read(location, { start, end });
+    if (size !== undefined && size > wholeBytesMax) return target.put({ location, size, read });
+    return target.put(fileOf(location, await (size === undefined ? this.#source.read(location) : read(0, size))));
   }
+}
+
+/** The files of the snapshots, each with the index of the first that needs it. `lists` has their manifests. */
+function neededFiles(snapshots: readonly Snapshot[], lists: readonly (readonly ListedManifest[] | null)[]) {
+  const needed = new Map<string, { readonly index: number; readonly size?: number }>();
+  for (const [index, snapshot] of snapshots.entries()) {
+    for (const manifest of lists[index]!) {
+      if (needed.has(manifest.location)) continue;
+      for (const [location, size] of manifest.files) if (!needed.has(location)) needed.set(location, { index, size });
+      needed.set(manifest.location, { index });
+    }
+    if (!needed.has(snapshot["manifest-list"])) needed.set(snapshot["manifest-list"], { index });
+  }
+  return needed;
 }

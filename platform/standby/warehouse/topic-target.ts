@@ -1,6 +1,6 @@
 // Sends lake files to the topic from which a cluster's catalog takes them. The topic is created with the first one.
 import { Delivery, deliveryTopic, type SizedFile } from "@blumfeld/catalog/delivery";
-import { mebibyte } from "@blumfeld/core/base";
+import { mebibyte, OneAtATime } from "@blumfeld/core/base";
 import { TableProblem } from "@blumfeld/iceberg/format";
 import { ensureCompactedTopic, TableWriter } from "@blumfeld/service/topic-table";
 import { asKafkaError, type Cluster, isRefusal } from "../base/index.ts";
@@ -12,6 +12,8 @@ const configs = { "segment.bytes": String(64 * mebibyte), "max.message.bytes": S
 export class TopicTarget implements FileTarget {
   readonly delivery: Delivery;
   readonly #cluster: Cluster;
+  /** Files take turns, because the first one creates the topic and the writer. */
+  readonly #puts = new OneAtATime();
   #writer: TableWriter | null = null;
 
   constructor(cluster: Cluster) {
@@ -36,7 +38,7 @@ export class TopicTarget implements FileTarget {
 
   async put(file: SizedFile): Promise<void> {
     try {
-      await this.delivery.put(await this.writer(), file);
+      await this.#puts.run(async () => this.delivery.put(await this.writer(), file));
     } catch (cause) {
       if (!isRefusal(asKafkaError(cause))) throw cause;
       throw new TableProblem(`this user may not create, read and write the topic ${deliveryTopic}`, { cause });

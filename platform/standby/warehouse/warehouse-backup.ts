@@ -2,7 +2,7 @@
 // hash is that of the file's location. So a table's metadata file leads to all its objects, and no index is needed.
 import { createHash } from "node:crypto";
 import { chunkedSource, chunksOf, type SizedFile } from "@blumfeld/catalog/delivery";
-import { mebibyte } from "@blumfeld/core/base";
+import { mebibyte, sideBySide } from "@blumfeld/core/base";
 import type { FileSource } from "@blumfeld/iceberg/format";
 import type { Cluster, Problem } from "../base/index.ts";
 import type { BackupStore } from "../stores/store.ts";
@@ -25,6 +25,8 @@ export interface SavedWarehouse {
 }
 
 const chunkBytes = 8 * mebibyte;
+/** Each table has its own bound on the bytes under way. */
+const tablesAtOnce = 4;
 
 const objectName = (location: string, number: number): string =>
   `${createHash("sha256").update(location).digest("hex").slice(0, 32)}-${number}.lake`;
@@ -53,7 +55,10 @@ export class WarehouseBackup {
         await this.#store.create(`${this.#folder}/${objectName(file.location, number)}`, [bytes]);
       objects.add(objectName(file.location, 0));
     };
-    const outcomes = await this.#reader.copyTo({ has: (location) => objects.has(objectName(location, 0)), put });
+    const outcomes = await this.#reader.copyTo(
+      { has: (location) => objects.has(objectName(location, 0)), put },
+      tablesAtOnce,
+    );
     const tables = outcomes.flatMap(({ copied, table: { location, name } }) =>
       copied === null
         ? (former?.tables.find((one) => one.location === location) ?? [])
@@ -99,11 +104,14 @@ async function copyOut(
   const source = chunkedSource(chunkBytes, (location, number) =>
     store.read(`${folder}/${objectName(location, number)}`),
   );
-  const problems: Problem[] = [];
-  for (const { location, metadataFile, name, snapshotCount } of saved.tables)
-    await new TableCopier(source, location).copy(metadataFile, target, snapshotCount).catch((error: unknown) => {
+  const copy = async ({ location, metadataFile, name, snapshotCount }: SavedTable): Promise<Problem[]> => {
+    try {
+      await new TableCopier(source, location).copy(metadataFile, target, snapshotCount);
+      return [];
+    } catch (error) {
       const text = `The lake table ${name} cannot be restored from ${store.place}: ${reasonOf(error)}.`;
-      problems.push({ subject: `lake:${name}`, kind: "missing", table: name, text });
-    });
-  return problems;
+      return [{ subject: `lake:${name}`, kind: "missing", table: name, text }];
+    }
+  };
+  return (await sideBySide(saved.tables, copy, { countMax: tablesAtOnce })).flat();
 }

@@ -1,6 +1,6 @@
 // Keeps a standby supplied with the files of its source's local warehouse.
 import { isBelow } from "@blumfeld/catalog/stores";
-import { counted, sleep } from "@blumfeld/core/base";
+import { counted, OneAtATime, sleep } from "@blumfeld/core/base";
 import { type Finding, ok, warning } from "@blumfeld/core/base/findings";
 import { type FileSource, versionOf } from "@blumfeld/iceberg/format";
 import type { Cluster, Problem } from "../base/index.ts";
@@ -30,12 +30,15 @@ export class WarehouseCopy {
     if (!topics.has(catalogTopic)) return [];
     const target = this.#target;
     let firstMs: number | null = null;
+    // The time is checked when a file's turn has come.
+    const turns = new OneAtATime();
     const limited: FileTarget = {
       has: (location) => target.has(location),
-      put(file) {
-        firstMs ??= clock.monotonicMs();
-        return clock.monotonicMs() - firstMs > msMax ? Promise.reject(new TimeIsUp()) : target.put(file);
-      },
+      put: (file) =>
+        turns.run(() => {
+          firstMs ??= clock.monotonicMs();
+          return clock.monotonicMs() - firstMs > msMax ? Promise.reject(new TimeIsUp()) : target.put(file);
+        }),
     };
     return target.use(async () => {
       const outcomes = await this.#reader.copyTo(limited);

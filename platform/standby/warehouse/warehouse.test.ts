@@ -1,4 +1,5 @@
 // Tests how a local warehouse's files reach a backup, a restored cluster and a standby.
+import { createHash } from "node:crypto";
 import { Delivery } from "@blumfeld/catalog/delivery";
 import { Producer } from "@blumfeld/client";
 import type { FileSource } from "@blumfeld/iceberg/format";
@@ -66,12 +67,15 @@ test("a backup stores each file once, finds damage, and hands the files to the r
       saying("lake.orders are not copied: the backup"),
     );
 
-    // These are the first snapshot's manifest list and its data file.
-    await store.remove(created[2]!);
-    expect(await checkWarehouse(store, "000001", saved)).toMatchObject(saying("list.avro does not exist"));
-    await store.remove(created[0]!);
-    await store.create(created[0]!, [Buffer.from("other bytes")]);
+    const objectOf = (ending: string): string => {
+      const location = needed.find((file) => file.endsWith(ending))!;
+      return `000001/${createHash("sha256").update(location).digest("hex").slice(0, 32)}-0.lake`;
+    };
+    await store.remove(objectOf(".parquet"));
+    await store.create(objectOf(".parquet"), [Buffer.from("other bytes")]);
     expect(await checkWarehouse(store, "000001", saved)).toMatchObject(saying(".parquet is damaged"));
+    await store.remove(objectOf("list.avro"));
+    expect(await checkWarehouse(store, "000001", saved)).toMatchObject(saying("list.avro does not exist"));
   });
 });
 
