@@ -1,7 +1,7 @@
 // Writes and deletes the chains of one job. Its record changes in one transaction with the last chunks, so a copy of
 // the topics that has only whole transactions always has a whole state.
 import { createHash } from "node:crypto";
-import { assert, type Clock, type Logger, mebibyte, type Random, type Timers } from "@blumfeld/core/base";
+import { assert, type Clock, type Logger, mebibyte, type Random, sideBySide, type Timers } from "@blumfeld/core/base";
 import type { ChunkFiles } from "./chunk-files.ts";
 import { type Chain, type Change, chunkName, type GroupRecords, type JobRecord, type Milestone } from "./records.ts";
 
@@ -68,20 +68,29 @@ export class JobChains {
     const before: JobRecord = this.#records.get("job", this.#id) ?? { ...facts, chain: null, unused: [] };
     assert(start.count === 0 || start.id === before.chain?.id, "only the job's current chain is continued");
     const waiting: Change[] = [];
+    const { files, timers } = this.#parts;
     let chain = start;
-    let recordedBytes = start.bytes;
-    for (const chunk of chunks) {
-      if (chain.bytes - recordedBytes >= transactionBytesMax) {
-        // If the process ends here, the next one knows which chunks to delete.
-        await this.#write({ ...before, unused: [...before.unused, chain] }, waiting.splice(0));
-        recordedBytes = chain.bytes;
+    // If the process ends after this, the next one knows which chunks to delete.
+    const recordUnfinished = () => this.#write({ ...before, unused: [...before.unused, chain] }, waiting.splice(0));
+    async function* named(id: string): AsyncGenerator<{ name: string; chunk: Buffer }> {
+      let recordedBytes = start.bytes;
+      for (const chunk of chunks) {
+        if (chain.bytes - recordedBytes >= transactionBytesMax) {
+          await recordUnfinished();
+          recordedBytes = chain.bytes;
+        }
+        yield { name: chunkName(id, chain, chain.count), chunk };
+        chain = { ...chain, count: chain.count + 1, bytes: chain.bytes + chunk.length };
+        await new Promise<void>((resolve) => void timers.nextTurn(resolve));
       }
-      const name = chunkName(this.#id, chain, chain.count);
-      if (chain.place === null) waiting.push({ kind: "chunk", name, value: chunk });
-      else await this.#parts.files.write(chain.place, name, chunk);
-      chain = { ...chain, count: chain.count + 1, bytes: chain.bytes + chunk.length };
-      await new Promise<void>((resolve) => void this.#parts.timers.nextTurn(resolve));
     }
+    const { place } = start;
+    if (place === null)
+      for await (const { chunk, name } of named(this.#id)) waiting.push({ kind: "chunk", name, value: chunk });
+    else
+      await sideBySide(named(this.#id), ({ chunk, name }) => files.write(place, name, chunk), {
+        bytesOf: ({ chunk }) => chunk.length,
+      });
     if (start.count > 0) return this.#write({ ...before, ...facts, chain }, [...waiting, ...others]);
     const whole = { ...chain, baseCount: chain.count, baseBytes: chain.bytes };
     const record = { ...facts, chain: whole, unused: chainsOf(before), milestones: this.#milestones(before, whole) };
@@ -142,12 +151,15 @@ export class JobChains {
   #deleteFiles(place: string, firstKept: number, countMax: number): Promise<void> {
     const { files } = this.#parts;
     const prefix = `${this.#id}/shared/${this.#idPrefix}`;
-    return this.#outside(async () => {
+    async function* outdated(): AsyncGenerator<string> {
       let count = 0;
       for await (const name of files.list(place, prefix)) {
         if (Number.parseInt(name.slice(prefix.length), 10) >= firstKept || count++ === countMax) return;
-        await files.remove(place, name);
+        yield name;
       }
+    }
+    return this.#outside(async () => {
+      await sideBySide(outdated(), (name) => files.remove(place, name));
     });
   }
 

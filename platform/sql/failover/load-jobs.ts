@@ -1,7 +1,7 @@
 // Makes a gateway's folder agree with the cluster before its jobs resume. A job's folder is trusted only if it has
 // written the job's newest record, and into this very topic.
 import { dirname } from "node:path";
-import { type Disk, errorMessage } from "@blumfeld/core/base";
+import { type Disk, errorMessage, mebibyte, readAhead } from "@blumfeld/core/base";
 import { openDiskStore, type StateStore } from "@blumfeld/state";
 import { Checkpoints, partsChange, scriptChange } from "../jobs/checkpoints.ts";
 import { type Alias, aliasesIn, inheritedScript, type JobHome } from "../jobs/job-home.ts";
@@ -119,8 +119,12 @@ export class JobLoader {
   async #finish({ chain, failure, folder, id, reader, record, store }: Load): Promise<string | null> {
     const { directory, disk, files, random, texts } = this.#parts;
     if (failure !== null) throw failure;
-    while (chain.place !== null && reader.count < chain.count)
-      reader.add(await files.read(chain.place, chunkName(id, chain, reader.count)));
+    const { place } = chain;
+    if (place !== null) {
+      const names = Array.from({ length: chain.count }, (_, index) => chunkName(id, chain, index)).slice(reader.count);
+      for await (const chunk of readAhead(names, (name) => files.read(place, name), { bytesOf: () => mebibyte }))
+        reader.add(chunk);
+    }
     if (reader.count < chain.count || reader.isWithinPiece)
       throw new Error(`the chunk ${chunkName(id, chain, reader.count)} is missing`);
     const text = texts.open(id, this.#records.get("definition", id));

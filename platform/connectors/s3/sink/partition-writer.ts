@@ -4,7 +4,7 @@
 // After an error of the bucket, the worker hands over the same records again. Those that are already in an object are skipped, so nothing is written twice. To
 // find them, the writer counts the records and does not compare offsets, because the offsets of a topic that was deleted and made again start over.
 import { RetriableError, type SinkRecord } from "@blumfeld/connect";
-import { failureClassOf } from "@blumfeld/core/base";
+import { failureClassOf, sideBySide } from "@blumfeld/core/base";
 import { partBytesMin, type S3Objects } from "@blumfeld/host/remote";
 import { UnfitValue } from "../formats/format.ts";
 import { ObjectNames } from "./object-names.ts";
@@ -17,6 +17,8 @@ import { Rotation } from "./rotation.ts";
  * early.
  */
 const waitingPartsMax = 4;
+/** The partitions of a task share its connections. */
+const uploadsMax = 16;
 
 interface Ended {
   readonly objects: readonly OpenObject[];
@@ -198,15 +200,8 @@ export class PartitionWriter {
   }
 }
 
-const uploadsMax = 4;
-
 async function finishAll(objects: readonly OpenObject[]): Promise<void> {
-  const rest = objects.values();
-  const worker = async (): Promise<void> => {
-    for (const object of rest) await object.finish();
-  };
-  const workers = await Promise.allSettled(Array.from({ length: Math.min(uploadsMax, objects.length) }, worker));
-  for (const result of workers) if (result.status === "rejected") throw result.reason;
+  await sideBySide(objects, (object) => object.finish(), { countMax: uploadsMax, bytesOf: (one) => one.waitingBytes });
 }
 
 async function retriable(work: Promise<void>): Promise<void> {

@@ -1,4 +1,5 @@
 // A task of the S3 sink. It keeps a writer for each Kafka partition, and lets the worker commit the offsets of finished objects.
+
 import {
   RecordFailure,
   type SinkRecord,
@@ -6,6 +7,7 @@ import {
   type SinkTaskContext,
   type TopicPartition,
 } from "@blumfeld/connect";
+import { sideBySide } from "@blumfeld/core/base";
 import type { S3Objects } from "@blumfeld/host/remote";
 import { UnfitValue } from "../formats/format.ts";
 import { PartitionWriter } from "./partition-writer.ts";
@@ -65,15 +67,15 @@ export class S3SinkTask implements SinkTask {
 
   async close(partitions: readonly TopicPartition[]): Promise<void> {
     this.#last = null;
-    for (const partition of partitions) {
+    await sideBySide(partitions, async (partition) => {
       const writer = this.#writers.get(nameOf(partition));
       this.#writers.delete(nameOf(partition));
       if (writer !== undefined) await this.#drop(writer);
-    }
+    });
   }
 
   async stop(): Promise<void> {
-    for (const writer of this.#writers.values()) await this.#drop(writer);
+    await sideBySide(this.#writers.values(), (writer) => this.#drop(writer));
     this.#writers.clear();
     this.#objects.close();
   }

@@ -5,6 +5,7 @@ import type { NamedObject } from "./object-names.ts";
 
 export interface FoundObject extends NamedObject {
   readonly key: string;
+  readonly bytes: number;
 }
 
 /**
@@ -14,8 +15,8 @@ const objectsMax = 50_000;
 
 /**
  * Yields lists of new objects in the order in which they must be read. All objects of one series, such as those of one
- * partition, come before those of the next series. A long series takes several lists. After each page of the bucket's
- * keys, an empty list is yielded too, so that the caller can do something else in between.
+ * partition, come before those of the next series. A long series takes several lists. One list is yielded for each
+ * page of the bucket's keys, with the series that end on it. It may be empty, so that the caller can do something else.
  *
  * `newAfter` reads one page of keys, beginning after the given key. It returns the last key of the page (null if the
  * page is empty), and those of its objects that have to be read.
@@ -25,7 +26,7 @@ export async function* objectsInOrder(
     readonly lastKey: string | null;
     readonly objects: readonly FoundObject[];
   }>,
-): AsyncGenerator<readonly FoundObject[]> {
+): AsyncGenerator<readonly FoundObject[], void, void> {
   /** The objects of the present series. */
   let found: FoundObject[] = [];
   /** Whether objects of that series were dropped from `found`, so that it has to be listed again. */
@@ -34,11 +35,12 @@ export async function* objectsInOrder(
   for (;;) {
     const { lastKey, objects } = await newAfter(after);
     after = lastKey;
+    const ended: FoundObject[][] = [];
     // Null stands for the end of the bucket, which also ends the last series.
     for (const object of [...objects, ...(lastKey === null ? [null] : [])]) {
       const [first] = found;
       if (first !== undefined && object?.series !== first.series) {
-        yield sorted(found);
+        ended.push(sorted(found));
         found = [];
         if (isCut) {
           isCut = false;
@@ -46,14 +48,14 @@ export async function* objectsInOrder(
           break;
         }
       }
-      if (object === null) return;
+      if (object === null) return yield ended.flat();
       found.push(object);
     }
     if (found.length > objectsMax) {
       found = sorted(found).slice(0, objectsMax);
       isCut = true;
     }
-    yield [];
+    yield ended.flat();
   }
 }
 

@@ -10,7 +10,7 @@ import {
   type SourceTask,
   type SourceTaskContext,
 } from "@blumfeld/connect";
-import { failureClassOf } from "@blumfeld/core/base";
+import { failureClassOf, mebibyte, readAhead } from "@blumfeld/core/base";
 import { RemoteStorageError } from "@blumfeld/core/tiering";
 import type { S3Objects } from "@blumfeld/host/remote";
 import { Change } from "../../base/change.ts";
@@ -40,6 +40,12 @@ interface SeriesOffset {
 
 /** `poll` returns within a second, so that the worker can do other things between. */
 const idleMsMax = 900;
+/** An object up to this size is downloaded before its turn. A larger one is read as a stream. */
+const smallBytesMax = 4 * mebibyte;
+/** A reader decodes all records of a chunk at once. */
+const chunkBytes = 64 * 1024;
+
+const preloadedBytesOf = ({ bytes }: FoundObject): number => (bytes > smallBytesMax ? 0 : bytes);
 
 export class S3SourceTask implements SourceTask {
   readonly #plan: SourcePlan;
@@ -115,19 +121,35 @@ export class S3SourceTask implements SourceTask {
   async *#newRecords(): AsyncGenerator<SourceRecord | null> {
     const beganMs = Date.now();
     for await (const objects of objectsInOrder((after) => this.#newObjects(after))) {
-      for (const object of objects) yield* this.#recordsOf(object);
+      for await (const { object, whole } of readAhead(objects, (one) => this.#preload(one), {
+        bytesOf: preloadedBytesOf,
+      }))
+        yield* this.#recordsOf(object, whole);
       yield null;
     }
     this.#completeUpToMs = beganMs;
   }
 
+  async #preload(object: FoundObject): Promise<{ object: FoundObject; whole: Buffer | null }> {
+    if (object.bytes > smallBytesMax) return { object, whole: null };
+    const chunks: Buffer[] = [];
+    let bytes = 0;
+    for await (const chunk of this.#objects.read(object.key)) {
+      bytes += chunk.length;
+      // The object was replaced by a larger one since the listing.
+      if (bytes > object.bytes) return { object, whole: null };
+      chunks.push(chunk);
+    }
+    return { object, whole: Buffer.concat(chunks) };
+  }
+
   /** Lists one page of keys, and returns the objects on it that belong to this task and have unread records. */
   async #newObjects(after: string | null) {
     const listed = await this.#objects.list(this.#plan.keyStart, after);
-    const own = listed.flatMap(({ key }): FoundObject[] => {
+    const own = listed.flatMap(({ bytes, key }): FoundObject[] => {
       const named = this.#plan.names(key);
       const isOwn = named !== null && taskOf(named.series, this.#plan.taskCount) === this.#plan.taskNumber;
-      return isOwn ? [{ ...named, key }] : [];
+      return isOwn ? [{ ...named, key, bytes }] : [];
     });
     await this.#loadOffsets(own.map(({ series }) => series));
     return { lastKey: listed.at(-1)?.key ?? null, objects: own.filter((object) => this.#isNew(object)) };
@@ -151,12 +173,15 @@ export class S3SourceTask implements SourceTask {
   }
 
   /** Yields the records of an object that were not read yet, and moves the offset of its series behind each. */
-  async *#recordsOf({ key, partition, series, topic }: FoundObject): AsyncGenerator<SourceRecord> {
+  async *#recordsOf(
+    { key, partition, series, topic }: FoundObject,
+    whole: Buffer | null,
+  ): AsyncGenerator<SourceRecord> {
     const place = this.#offsets.get(series) ?? null;
     const skipped = place?.object === key ? place.record : 0;
     const sourcePartition = this.#partition(series);
     let count = 0;
-    for await (const { isLast, value: read } of withLast(this.#read(key))) {
+    for await (const { isLast, value: read } of withLast(this.#read(key, whole))) {
       count++;
       if (count <= skipped) continue;
       const next: SeriesOffset = { object: key, record: count, isComplete: isLast };
@@ -179,27 +204,18 @@ export class S3SourceTask implements SourceTask {
   }
 
   /** Yields the values of an object. An error in its contents gets the object's name. */
-  async *#read(key: string): AsyncGenerator<SchemaAndValue> {
+  async *#read(key: string, whole: Buffer | null): AsyncGenerator<SchemaAndValue> {
     try {
-      yield* this.#plan.read(decompressed(key, this.#bytesOf(key)));
+      yield* this.#plan.read(decompressed(key, this.#bytesOf(key, whole)));
     } catch (error) {
       if (error instanceof RemoteStorageError) throw error;
       throw new Error(`the object ${this.#objects.place}${key} ${(error as Error).message}`, { cause: error });
     }
   }
 
-  /**
-   * Yields the bytes of an object. If the connection is lost meanwhile, throws a RemoteStorageError, after which the
-   * task tries again.
-   */
-  async *#bytesOf(key: string): AsyncGenerator<Buffer> {
-    try {
-      yield* this.#objects.read(key);
-    } catch (error) {
-      if (error instanceof RemoteStorageError) throw error;
-      const place = `${this.#objects.place}${key}`;
-      throw new RemoteStorageError(`the transfer of ${place} broke off: ${(error as Error).message}`, { cause: error });
-    }
+  async *#bytesOf(key: string, whole: Buffer | null): AsyncGenerator<Buffer> {
+    if (whole === null) yield* this.#objects.read(key);
+    else for (let at = 0; at < whole.length; at += chunkBytes) yield whole.subarray(at, at + chunkBytes);
   }
 
   #partition(series: string): Position {
