@@ -3,7 +3,7 @@ import { commitMetadataText } from "@blumfeld/core/model";
 import type { ClientOptions } from "../connection/options.ts";
 import { Producer } from "../producer/producer.ts";
 import type { AdminCalls, CallOptions } from "./calls.ts";
-import { alterGroupOffsets, listGroupOffsets, type NewGroupOffset } from "./groups.ts";
+import { alterGroupOffsets, type GroupOffset, listGroupOffsets, type NewGroupOffset } from "./groups.ts";
 
 /** A topic's number of partitions before and after some were added. */
 export interface TopicGrowth {
@@ -15,26 +15,35 @@ export interface TopicGrowth {
 /** The group's members wait for their offsets while the transaction is open, also if this process dies. */
 const transactionTimeoutMs = 10_000;
 
+const placesOf = ({ count, topic }: TopicGrowth) =>
+  Array.from({ length: count }, (_, partition) => ({ topic, partition }));
+
+/** The first offsets for those added partitions in which the group has none. */
+function missingOffsets(growth: TopicGrowth, ofGroup: readonly GroupOffset[], timeMs: number): NewGroupOffset[] {
+  const found = ofGroup.filter(({ topic }) => topic === growth.topic);
+  // A program that keeps metadata of its own might fail to parse ours.
+  const hasOwnMetadata = found.some(
+    ({ metadata }) => !/^(?:$|blumfeld\.(?:added|partitions):|blumfeld-worker:)/.test(metadata ?? ""),
+  );
+  const metadata = hasOwnMetadata ? "" : commitMetadataText({ kind: "added", parentCount: growth.countBefore, timeMs });
+  const committed = new Set(found.filter(({ offset }) => offset >= 0).map(({ partition }) => partition));
+  return placesOf(growth)
+    .filter(({ partition }) => partition >= growth.countBefore && !committed.has(partition))
+    .map((place) => ({ ...place, offset: 0, metadata }));
+}
+
 export async function startAddedPartitions(
   calls: AdminCalls,
   client: ClientOptions,
   groupId: string,
-  { count, countBefore, topic }: TopicGrowth,
+  grown: TopicGrowth | readonly TopicGrowth[],
   options: CallOptions,
 ): Promise<void> {
-  const places = Array.from({ length: count }, (_, partition) => ({ topic, partition }));
+  const growths = [grown].flat();
   const timeMs = calls.cluster.context.clock.wallMs();
-  const mark = commitMetadataText({ kind: "added", parentCount: countBefore, timeMs });
   const missing = async (): Promise<NewGroupOffset[]> => {
-    const found = await listGroupOffsets(calls, groupId, places, options);
-    // A program that keeps metadata of its own might fail to parse ours.
-    const hasOwnMetadata = found.some(
-      ({ metadata }) => !/^(?:$|blumfeld\.(?:added|partitions):|blumfeld-worker:)/.test(metadata ?? ""),
-    );
-    const committed = new Set(found.filter(({ offset }) => offset >= 0).map(({ partition }) => partition));
-    return places
-      .filter(({ partition }) => partition >= countBefore && !committed.has(partition))
-      .map((place) => ({ ...place, offset: 0, metadata: hasOwnMetadata ? "" : mark }));
+    const found = await listGroupOffsets(calls, groupId, growths.flatMap(placesOf), options);
+    return growths.flatMap((growth) => missingOffsets(growth, found, timeMs));
   };
   let offsets = await missing();
   if (offsets.length === 0) return;

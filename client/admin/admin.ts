@@ -362,10 +362,15 @@ export class Admin implements AsyncDisposable {
   }
 
   /**
-   * Lets a group of any client read added partitions from the beginning. Offsets that it has there stay. If the group
-   * has members, this needs the permission to write the transactional id `GROUP.added-partitions`.
+   * Lets a group of any client read the added partitions of one or several topics from the beginning. Offsets that it
+   * has there stay. If the group has members, this needs the permission to write the transactional id
+   * `GROUP.added-partitions`.
    */
-  startAddedPartitions(groupId: string, growth: TopicGrowth, options: CallOptions = {}): Promise<void> {
+  startAddedPartitions(
+    groupId: string,
+    growth: TopicGrowth | readonly TopicGrowth[],
+    options: CallOptions = {},
+  ): Promise<void> {
     return startAddedPartitions(this.#calls, this.#options, groupId, growth, options);
   }
 

@@ -54,8 +54,12 @@ const coordinatorCodes: readonly number[] = [
   ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
 ];
 
+const rememberedGroupsMax = 20_000;
+
 export class AdminCalls {
   readonly cluster: ClusterClient;
+  /** The coordinators that were found for many groups at once, by group. The cluster's client finds one at a time. */
+  readonly #coordinators = new Map<string, number>();
 
   constructor(cluster: ClusterClient) {
     this.cluster = cluster;
@@ -121,12 +125,27 @@ export class AdminCalls {
       const code = errorCodesOf?.(answer).find((one) => coordinatorCodes.includes(one));
       if (code !== undefined) throw errorFromCode(code, `coordinator of ${kind} ${id}`);
     };
-    return this.#repeat(
-      options,
-      (signal) => this.cluster.requestCoordinator(kind, id, key, body, { signal, versionMax }),
-      check ?? checkCoordinator,
-      () => this.cluster.forgetCoordinator(kind, id),
-    );
+    const attempt = async (signal: AbortSignal): Promise<ResponseOf<Key>> => {
+      const nodeId = kind === "group" ? this.rememberedCoordinator(id) : undefined;
+      if (nodeId === undefined) return this.cluster.requestCoordinator(kind, id, key, body, { signal, versionMax });
+      return (await this.cluster.request(nodeId, key, body, { signal, versionMax })).body;
+    };
+    return this.#repeat(options, attempt, check ?? checkCoordinator, () => this.forgetCoordinator(kind, id));
+  }
+
+  rememberCoordinator(groupId: string, nodeId: number): void {
+    if (this.#coordinators.size >= rememberedGroupsMax) this.#coordinators.clear();
+    this.#coordinators.set(groupId, nodeId);
+  }
+
+  rememberedCoordinator(groupId: string): number | undefined {
+    const nodeId = this.#coordinators.get(groupId);
+    return nodeId !== undefined && this.cluster.metadata.brokers.has(nodeId) ? nodeId : undefined;
+  }
+
+  forgetCoordinator(kind: CoordinatorKind, id: string): void {
+    if (kind === "group") this.#coordinators.delete(id);
+    this.cluster.forgetCoordinator(kind, id);
   }
 
   /**

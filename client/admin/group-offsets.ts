@@ -1,8 +1,11 @@
-// Lists the committed offsets of many groups at once. Brokers since Kafka 3.0 answer for several groups in one request. Older brokers are asked about one group
-// after another.
+// Lists the committed offsets of many groups at once. Brokers since Kafka 3.0 answer for several groups in one request.
+// Older brokers get a request for each group.
+
+import { pipelinedCalls, sideBySide } from "@blumfeld/core/base";
 import { ApiKey } from "@blumfeld/core/protocol";
-import { clientError, errorFromCode, KafkaError } from "../base/errors.ts";
+import { clientError, KafkaError } from "../base/errors.ts";
 import { type AdminCalls, type CallOptions, type ItemResult, itemError, orOlder, throwCode } from "./calls.ts";
+import { asOutcome, batchesOf, findCoordinators } from "./group-batches.ts";
 import { type GroupOffset, listGroupOffsets, offsetFetchVersionWithNames, offsetsIn } from "./groups.ts";
 
 /** A group and its committed offsets. */
@@ -11,11 +14,7 @@ export interface OffsetsOfGroup extends ItemResult {
   readonly offsets: readonly GroupOffset[];
 }
 
-/** One request asks about at most this many groups. */
-const groupsPerRequestMax = 200;
 const versionWithGroups = 8;
-const coordinatorVersionWithKeys = 4;
-const groupKeyType = 0;
 
 /** Lists the committed offsets of these groups. Resolves with the results in the order of `groupIds`. */
 export async function listOffsetsOfGroups(
@@ -24,55 +23,16 @@ export async function listOffsetsOfGroups(
   options: CallOptions,
 ): Promise<OffsetsOfGroup[]> {
   const results = new Map<string, OffsetsOfGroup>();
-  const requests: (() => Promise<void>)[] = [];
-  for (const [nodeId, ids] of await coordinatorsOf(calls, groupIds, options, results))
-    for (let at = 0; at < ids.length; at += groupsPerRequestMax) {
-      const some = ids.slice(at, at + groupsPerRequestMax);
-      requests.push(async () => {
-        const ask = () => askCoordinator(calls, nodeId, some, options);
-        for (const result of await orOlder(ask, () => oneByOne(calls, some, options)))
-          results.set(result.groupId, result);
-      });
-    }
-  await Promise.all(requests.map((request) => request()));
+  const coordinators = await findCoordinators(calls, groupIds, options);
+  for (const [groupId, found] of coordinators)
+    if (found instanceof KafkaError) results.set(groupId, failed(groupId, found));
+  await sideBySide(batchesOf(coordinators), async ({ groupIds: some, nodeId }) => {
+    const ask = () => askCoordinator(calls, nodeId, some, options);
+    for (const result of await orOlder(ask, () => singly(calls, some, options))) results.set(result.groupId, result);
+  });
   const missing = (groupId: string): OffsetsOfGroup =>
     failed(groupId, clientError("COORDINATOR_NOT_AVAILABLE", `the brokers' responses do not contain group ${groupId}`));
   return groupIds.map((groupId) => results.get(groupId) ?? missing(groupId));
-}
-
-/**
- * Looks up the coordinators of these groups. Returns the group ids by the node id of their coordinator. If a group's coordinator cannot be found, puts the
- * error into `results`.
- */
-async function coordinatorsOf(
-  calls: AdminCalls,
-  groupIds: readonly string[],
-  options: CallOptions,
-  results: Map<string, OffsetsOfGroup>,
-): Promise<Map<number, string[]>> {
-  const byNode = new Map<number, string[]>();
-  const add = (groupId: string, nodeId: number): void => {
-    const list = byNode.get(nodeId);
-    if (list === undefined) byNode.set(nodeId, [groupId]);
-    else list.push(groupId);
-  };
-  await calls.learnBrokers(options);
-  for (let at = 0; at < groupIds.length; at += groupsPerRequestMax) {
-    const some = groupIds.slice(at, at + groupsPerRequestMax);
-    const ask = async (): Promise<void> => {
-      const body = { keyType: groupKeyType, coordinatorKeys: some };
-      const versions = { ...options, versionMin: coordinatorVersionWithKeys };
-      const { coordinators } = await calls.any(ApiKey.FindCoordinator, body, versions);
-      for (const { errorCode, errorMessage, key, nodeId } of coordinators) {
-        if (errorCode === 0) add(key, nodeId);
-        else results.set(key, failed(key, errorFromCode(errorCode, `coordinator of group ${key}`, errorMessage)));
-      }
-    };
-    await orOlder(ask, async () => {
-      for (const groupId of some) add(groupId, await calls.cluster.coordinator("group", groupId, options.signal));
-    });
-  }
-  return byNode;
 }
 
 async function askCoordinator(
@@ -98,21 +58,13 @@ async function askCoordinator(
   }
 }
 
-async function oneByOne(
-  calls: AdminCalls,
-  groupIds: readonly string[],
-  options: CallOptions,
-): Promise<OffsetsOfGroup[]> {
-  const results: OffsetsOfGroup[] = [];
-  for (const groupId of groupIds) {
-    try {
-      results.push({ groupId, offsets: await listGroupOffsets(calls, groupId, null, options), error: null });
-    } catch (error) {
-      if (!(error instanceof KafkaError)) throw error;
-      results.push(failed(groupId, error));
-    }
-  }
-  return results;
+function singly(calls: AdminCalls, groupIds: readonly string[], options: CallOptions): Promise<OffsetsOfGroup[]> {
+  const ask = (groupId: string): Promise<OffsetsOfGroup> =>
+    listGroupOffsets(calls, groupId, null, options).then(
+      (offsets) => ({ groupId, offsets, error: null }),
+      (error: unknown) => failed(groupId, asOutcome(error)),
+    );
+  return sideBySide(groupIds, ask, pipelinedCalls);
 }
 
 const failed = (groupId: string, error: KafkaError): OffsetsOfGroup => ({ groupId, offsets: [], error });

@@ -1,6 +1,5 @@
 // Lists, describes and deletes consumer groups of both protocols, and reads and changes their offsets.
-import { groupByTopic } from "@blumfeld/core/base";
-
+import { groupByTopic, sideBySide } from "@blumfeld/core/base";
 import { numberFromInt64 } from "@blumfeld/core/model";
 import {
   ApiKey,
@@ -9,9 +8,10 @@ import {
   readConsumerAssignment,
   readConsumerSubscription,
 } from "@blumfeld/core/protocol";
-import { clientError, errorFromCode, KafkaError } from "../base/errors.ts";
+import { errorFromCode, KafkaError } from "../base/errors.ts";
 import type { TopicPartitionInput } from "../base/records.ts";
 import { type AdminCalls, type CallOptions, type ItemResult, itemError, throwCode } from "./calls.ts";
+import { askCoordinators, asOutcome, type CoordinatorCall, type Outcomes, outcomesOf } from "./group-batches.ts";
 import { operationBits } from "./topics.ts";
 
 /** Options of `listGroups`. */
@@ -94,60 +94,61 @@ export async function listGroups(calls: AdminCalls, options: CallOptions & ListG
     ...(options.states === undefined ? {} : { statesFilter: options.states }),
     ...(options.types === undefined ? {} : { typesFilter: options.types }),
   };
-  const groups = new Map<string, ListedGroup>();
-  for (const brokerId of await calls.brokerIds(options)) {
-    const answer = await calls.broker(brokerId, ApiKey.ListGroups, body, options, ({ errorCode }) => {
+  const answers = await sideBySide(await calls.brokerIds(options), (brokerId) =>
+    calls.broker(brokerId, ApiKey.ListGroups, body, options, ({ errorCode }) => {
       const subject = `groups of broker ${brokerId}`;
       if (errorCode === ErrorCode.COORDINATOR_NOT_AVAILABLE && options.onPartial !== undefined)
         options.onPartial(errorFromCode(errorCode, subject));
       else throwCode(errorCode, subject);
-    });
-    for (const { groupId, protocolType, groupState, groupType } of answer.groups) {
-      groups.set(groupId, { groupId, protocolType, state: groupState, type: groupType });
-    }
-  }
+    }),
+  );
+  const groups = new Map<string, ListedGroup>();
+  for (const { groupId, protocolType, groupState, groupType } of answers.flatMap((answer) => answer.groups))
+    groups.set(groupId, { groupId, protocolType, state: groupState, type: groupType });
   return [...groups.values()].sort((one, other) => (one.groupId < other.groupId ? -1 : 1));
 }
 
 type DescribeOptions = CallOptions & { readonly includeAuthorizedOperations?: boolean };
 
 /** Describes these groups with their members. Resolves with the results in the order of `groupIds`. */
-export function describeGroups(
+export async function describeGroups(
   calls: AdminCalls,
   groupIds: readonly string[],
   options: DescribeOptions,
 ): Promise<GroupDescription[]> {
-  return Promise.all(groupIds.map((groupId) => describeGroup(calls, groupId, options)));
+  const includeAuthorizedOperations = options.includeAuthorizedOperations === true;
+  const outcomes = await askCoordinators(calls, groupIds, options, (call) =>
+    describeAt(call, includeAuthorizedOperations),
+  );
+  return outcomes.map((outcome, at) => (outcome instanceof KafkaError ? failedGroup(groupIds[at]!, outcome) : outcome));
 }
 
-async function describeGroup(calls: AdminCalls, groupId: string, options: DescribeOptions): Promise<GroupDescription> {
-  try {
-    return await describeConsumerGroup(calls, groupId, options);
-  } catch (error) {
-    if (!(error instanceof KafkaError)) throw error;
-    // True if the group does not use the consumer protocol, or if the broker does not support that protocol. Then the group is described as a classic one.
-    const isOther = error.code === "GROUP_ID_NOT_FOUND" || error.code === "UNSUPPORTED_VERSION";
-    if (!isOther) return failedGroup(groupId, error);
-  }
-  try {
-    return await describeClassicGroup(calls, groupId, options);
-  } catch (error) {
-    if (error instanceof KafkaError) return failedGroup(groupId, error);
-    throw error;
-  }
+/** The error for a group that does not use the consumer protocol, or of a broker that does not support that protocol. */
+const isOtherProtocol = (outcome: unknown): boolean =>
+  outcome instanceof KafkaError && (outcome.code === "GROUP_ID_NOT_FOUND" || outcome.code === "UNSUPPORTED_VERSION");
+
+async function describeAt(
+  { groupIds, nodeId, send }: CoordinatorCall,
+  includeAuthorizedOperations: boolean,
+): Promise<Outcomes<GroupDescription>> {
+  const outcomes: Outcomes<GroupDescription> = await send(ApiKey.ConsumerGroupDescribe, {
+    groupIds,
+    includeAuthorizedOperations,
+  }).then(
+    ({ groups }) => outcomesOf(groups, "group", (group) => consumerGroupOf(group, nodeId)),
+    (error: unknown) => new Map(groupIds.map((groupId) => [groupId, asOutcome(error)])),
+  );
+  const others = groupIds.filter((groupId) => isOtherProtocol(outcomes.get(groupId)));
+  if (others.length === 0) return outcomes;
+  const { groups } = await send(ApiKey.DescribeGroups, { groups: others, includeAuthorizedOperations });
+  return new Map([...outcomes, ...outcomesOf(groups, "group", (group) => classicGroupOf(group, nodeId))]);
 }
 
-async function describeConsumerGroup(
-  calls: AdminCalls,
-  groupId: string,
-  options: DescribeOptions,
-): Promise<GroupDescription> {
-  const body = { groupIds: [groupId], includeAuthorizedOperations: options.includeAuthorizedOperations === true };
-  const answer = await calls.coordinator("group", groupId, ApiKey.ConsumerGroupDescribe, body, options, (all) => {
-    const [group] = all.groups;
-    throwCode(group?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR, `group ${groupId}`, group?.errorMessage);
-  });
-  const group = answer.groups[0]!;
+function consumerGroupOf(
+  group: ResponseOf<typeof ApiKey.ConsumerGroupDescribe>["groups"][number],
+  coordinatorId: number,
+): GroupDescription {
+  const { groupId } = group;
   return {
     groupId,
     type: "consumer",
@@ -155,7 +156,7 @@ async function describeConsumerGroup(
     protocolType: "consumer",
     assignor: group.assignorName,
     groupEpoch: group.groupEpoch,
-    coordinatorId: await calls.cluster.coordinator("group", groupId),
+    coordinatorId,
     authorizedOperations: operationBits(group.authorizedOperations),
     error: null,
     members: group.members.map((member) => ({
@@ -172,17 +173,11 @@ async function describeConsumerGroup(
   };
 }
 
-async function describeClassicGroup(
-  calls: AdminCalls,
-  groupId: string,
-  options: DescribeOptions,
-): Promise<GroupDescription> {
-  const body = { groups: [groupId], includeAuthorizedOperations: options.includeAuthorizedOperations === true };
-  const answer = await calls.coordinator("group", groupId, ApiKey.DescribeGroups, body, options, (all) => {
-    const [group] = all.groups;
-    throwCode(group?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR, `group ${groupId}`, group?.errorMessage);
-  });
-  const group = answer.groups[0]!;
+function classicGroupOf(
+  group: ResponseOf<typeof ApiKey.DescribeGroups>["groups"][number],
+  coordinatorId: number,
+): GroupDescription {
+  const { groupId } = group;
   const isConsumer = group.protocolType === "consumer";
   return {
     groupId,
@@ -191,7 +186,7 @@ async function describeClassicGroup(
     protocolType: group.protocolType,
     assignor: group.protocolData,
     groupEpoch: -1,
-    coordinatorId: await calls.cluster.coordinator("group", groupId),
+    coordinatorId,
     authorizedOperations: operationBits(group.authorizedOperations),
     error: group.groupState === "Dead" ? errorFromCode(ErrorCode.GROUP_ID_NOT_FOUND, `group ${groupId}`) : null,
     members: group.members.map((member) => ({
@@ -326,28 +321,18 @@ export async function deleteGroupOffsets(
 }
 
 /** Deletes these groups. Resolves with the results in the order of `groupIds`. */
-export function deleteGroups(
+export async function deleteGroups(
   calls: AdminCalls,
   groupIds: readonly string[],
   options: CallOptions,
 ): Promise<({ readonly groupId: string } & ItemResult)[]> {
-  return Promise.all(
-    groupIds.map(async (groupId) => {
-      try {
-        await calls.coordinator("group", groupId, ApiKey.DeleteGroups, { groupsNames: [groupId] }, options, (all) =>
-          throwCode(
-            all.results[0]?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR,
-            `group ${groupId}`,
-            all.results[0]?.errorMessage,
-          ),
-        );
-        return { groupId, error: null };
-      } catch (error) {
-        if (error instanceof KafkaError) return { groupId, error };
-        throw clientError("UNKNOWN_SERVER_ERROR", String(error), error);
-      }
-    }),
+  const outcomes = await askCoordinators(calls, groupIds, options, async ({ groupIds: groupsNames, send }) =>
+    outcomesOf((await send(ApiKey.DeleteGroups, { groupsNames })).results, "group", () => "deleted"),
   );
+  return outcomes.map((outcome, at) => ({
+    groupId: groupIds[at]!,
+    error: outcome instanceof KafkaError ? outcome : null,
+  }));
 }
 
 const coordinatorErrors: ReadonlySet<number> = new Set([

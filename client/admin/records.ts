@@ -1,5 +1,6 @@
 // Looks up partition offsets, and deletes records from the beginning of partitions.
 
+import { groupBy, groupByTopic, sideBySide } from "@blumfeld/core/base";
 import { numberFromInt64 } from "@blumfeld/core/model";
 import { ApiKey } from "@blumfeld/core/protocol";
 import { clientError, errorFromCode, KafkaError } from "../base/errors.ts";
@@ -99,17 +100,27 @@ export async function deleteRecords(
   await calls.cluster
     .retrying(
       async (leftMs, signal) => {
-        let failure: KafkaError | null = null;
-        for (const deletion of deletions) {
-          const { topic, partition } = deletion;
-          if (results.get(deletion)?.error === null) continue;
-          const info = await metadata.waitForTopic(topic, context.clock.monotonicMs() + leftMs, signal);
-          const leaderId = info.partitions[partition]?.leaderId ?? -2;
-          const result = await deleteOf(calls, deletion, leaderId, { ...options, signal });
-          results.set(deletion, result);
-          if (result.error?.retriable === true) failure = result.error;
-        }
-        if (failure !== null) throw failure;
+        const open = deletions.filter((deletion) => results.get(deletion)?.error !== null);
+        // One refresh of the metadata then brings all topics.
+        for (const { topic } of open) metadata.touch(topic);
+        const deadlineMs = context.clock.monotonicMs() + leftMs;
+        for (const { topic } of open) await metadata.waitForTopic(topic, deadlineMs, signal);
+        const seen = new Map<string, number>();
+        const leaderOf = ({ partition, topic }: RecordDeletion): number =>
+          metadata.partition(topic, partition)?.leaderId ?? -2;
+        // A request can name a partition only once.
+        const requests = groupBy(open, (deletion) => {
+          const where = `${deletion.topic}-${deletion.partition}`;
+          seen.set(where, (seen.get(where) ?? 0) + 1);
+          return `${leaderOf(deletion)}/${seen.get(where)}`;
+        });
+        const asked = Array.from(requests.values(), (some) => ({ some, leaderId: leaderOf(some[0]!) }));
+        await sideBySide(asked, async ({ leaderId, some }) => {
+          const found = await deleteAt(calls, some, leaderId, { ...options, signal });
+          for (const [at, deletion] of some.entries()) results.set(deletion, found[at]!);
+        });
+        const failure = open.map((deletion) => results.get(deletion)!.error).findLast((error) => error?.retriable);
+        if (failure) throw failure;
       },
       { signal: options.signal, timeoutMs: options.timeoutMs },
     )
@@ -120,32 +131,47 @@ export async function deleteRecords(
   return deletions.map((deletion) => results.get(deletion)!);
 }
 
-async function deleteOf(
+/** `leaderId` is -1 for partitions without a leader, and -2 for those that do not exist. */
+async function deleteAt(
   calls: AdminCalls,
-  { topic, partition, beforeOffset }: RecordDeletion,
+  deletions: readonly RecordDeletion[],
   leaderId: number,
   options: CallOptions,
-): Promise<DeletedRecords> {
-  const where = `${topic}-${partition}`;
-  const failed = (error: KafkaError): DeletedRecords => ({ topic, partition, lowWatermark: -1, error });
+): Promise<DeletedRecords[]> {
+  const each = (outcomeOf: (where: string) => number | KafkaError): DeletedRecords[] =>
+    deletions.map(({ partition, topic }) => {
+      const outcome = outcomeOf(`${topic}-${partition}`);
+      return outcome instanceof KafkaError
+        ? { topic, partition, lowWatermark: -1, error: outcome }
+        : { topic, partition, lowWatermark: outcome, error: null };
+    });
   if (leaderId === -2)
-    return failed(clientError("UNKNOWN_TOPIC_OR_PARTITION", `there is no partition ${where}`, undefined, false));
-  if (leaderId < 0) return failed(clientError("LEADER_NOT_AVAILABLE", `${where} has no leader`));
-  const topics = [{ name: topic, partitions: [{ partitionIndex: partition, offset: beforeOffset }] }];
+    return each((where) =>
+      clientError("UNKNOWN_TOPIC_OR_PARTITION", `there is no partition ${where}`, undefined, false),
+    );
+  if (leaderId < 0) return each((where) => clientError("LEADER_NOT_AVAILABLE", `${where} has no leader`));
+  const topics = Array.from(groupByTopic(deletions), ([name, list]) => ({
+    name,
+    partitions: list.map(({ beforeOffset, partition }) => ({ partitionIndex: partition, offset: beforeOffset })),
+  }));
   const body = { topics, timeoutMs: serverTimeoutMs(calls, options) };
   try {
-    const { body: answer } = await calls.cluster.request(leaderId, ApiKey.DeleteRecords, body, {
-      signal: options.signal,
+    const answer = await calls.cluster.request(leaderId, ApiKey.DeleteRecords, body, { signal: options.signal });
+    const found = new Map<string, (typeof answer.body.topics)[number]["partitions"][number]>(
+      answer.body.topics.flatMap(({ name, partitions }) =>
+        partitions.map((one) => [`${name}-${one.partitionIndex}`, one] as const),
+      ),
+    );
+    return each((where) => {
+      const result = found.get(where);
+      if (result === undefined)
+        return clientError("NETWORK_EXCEPTION", `${where}: the broker's response does not contain this partition`);
+      return result.errorCode === 0
+        ? (numberFromInt64(result.lowWatermark) ?? -1)
+        : errorFromCode(result.errorCode, where);
     });
-    const result = answer.topics[0]?.partitions[0];
-    if (result === undefined)
-      return failed(
-        clientError("NETWORK_EXCEPTION", `${where}: the broker's response does not contain this partition`),
-      );
-    if (result.errorCode !== 0) return failed(errorFromCode(result.errorCode, where));
-    return { topic, partition, lowWatermark: numberFromInt64(result.lowWatermark) ?? -1, error: null };
   } catch (error) {
-    if (error instanceof KafkaError) return failed(error);
+    if (error instanceof KafkaError) return each(() => error);
     throw error;
   }
 }

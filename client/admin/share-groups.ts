@@ -1,10 +1,11 @@
 // Describes and deletes share groups (KIP-932), and reads and changes their offsets. `listGroups` with a filter lists them.
 import { groupByTopic } from "@blumfeld/core/base";
 import { numberFromInt64 } from "@blumfeld/core/model";
-import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
+import { ApiKey, ErrorCode, type ResponseOf } from "@blumfeld/core/protocol";
 import { KafkaError } from "../base/errors.ts";
 import type { TopicPartitionInput } from "../base/records.ts";
 import { type AdminCalls, type CallOptions, type ItemResult, itemError, throwCode, throwRetriable } from "./calls.ts";
+import { askCoordinators, outcomesOf } from "./group-batches.ts";
 
 /** A member of a share group and its partitions. */
 export interface ShareGroupMember {
@@ -50,42 +51,33 @@ export interface DeletedShareGroupOffsets extends ItemResult {
 }
 
 /** Describes these share groups with their members. Resolves with the results in the order of `groupIds`. */
-export function describeShareGroups(
+export async function describeShareGroups(
   calls: AdminCalls,
   groupIds: readonly string[],
   options: CallOptions,
 ): Promise<ShareGroupDescription[]> {
-  return Promise.all(
-    groupIds.map(async (groupId) => {
-      try {
-        return await describeShareGroup(calls, groupId, options);
-      } catch (error) {
-        if (!(error instanceof KafkaError)) throw error;
-        const nothing = { assignor: "", groupEpoch: -1, assignmentEpoch: -1, coordinatorId: -1, members: [] };
-        return { groupId, state: "", ...nothing, error };
-      }
-    }),
+  const outcomes = await askCoordinators(calls, groupIds, options, async ({ groupIds: some, nodeId, send }) => {
+    const { groups } = await send(ApiKey.ShareGroupDescribe, { groupIds: some, includeAuthorizedOperations: false });
+    return outcomesOf(groups, "share group", (group) => shareGroupOf(group, nodeId));
+  });
+  const nothing = { assignor: "", groupEpoch: -1, assignmentEpoch: -1, coordinatorId: -1, members: [] };
+  return outcomes.map((outcome, at) =>
+    outcome instanceof KafkaError ? { groupId: groupIds[at]!, state: "", ...nothing, error: outcome } : outcome,
   );
 }
 
-async function describeShareGroup(
-  calls: AdminCalls,
-  groupId: string,
-  options: CallOptions,
-): Promise<ShareGroupDescription> {
-  const body = { groupIds: [groupId], includeAuthorizedOperations: false };
-  const answer = await calls.coordinator("group", groupId, ApiKey.ShareGroupDescribe, body, options, (all) => {
-    const [group] = all.groups;
-    throwCode(group?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR, `share group ${groupId}`, group?.errorMessage);
-  });
-  const group = answer.groups[0]!;
+function shareGroupOf(
+  group: ResponseOf<typeof ApiKey.ShareGroupDescribe>["groups"][number],
+  coordinatorId: number,
+): ShareGroupDescription {
+  const { groupId } = group;
   return {
     groupId,
     state: group.groupState,
     assignor: group.assignorName,
     groupEpoch: group.groupEpoch,
     assignmentEpoch: group.assignmentEpoch,
-    coordinatorId: await calls.cluster.coordinator("group", groupId),
+    coordinatorId,
     error: null,
     members: group.members.map((member) => ({
       memberId: member.memberId,

@@ -1,9 +1,10 @@
 // Describes streams groups (KIP-1071). They are listed and deleted, and their offsets read and changed, with the functions for consumer groups.
-import { ApiKey, ErrorCode, type ResponseOf } from "@blumfeld/core/protocol";
+import { ApiKey, type ResponseOf } from "@blumfeld/core/protocol";
 import { KafkaError } from "../base/errors.ts";
 import type { InternalTopic, Subtopology } from "../streams/options.ts";
 import type { StreamsTasks, TaskId } from "../streams/streams-member.ts";
-import { type AdminCalls, type CallOptions, type ItemResult, throwCode } from "./calls.ts";
+import type { AdminCalls, CallOptions, ItemResult } from "./calls.ts";
+import { askCoordinators, outcomesOf } from "./group-batches.ts";
 
 type Described = ResponseOf<typeof ApiKey.StreamsGroupDescribe>["groups"][number];
 
@@ -41,42 +42,31 @@ export interface StreamsGroupDescription extends ItemResult {
 }
 
 /** Describes these streams groups with their members. Resolves with the results in the order of `groupIds`. */
-export function describeStreamsGroups(
+export async function describeStreamsGroups(
   calls: AdminCalls,
   groupIds: readonly string[],
   options: CallOptions,
 ): Promise<StreamsGroupDescription[]> {
-  return Promise.all(
-    groupIds.map(async (groupId) => {
-      try {
-        return await describeStreamsGroup(calls, groupId, options);
-      } catch (error) {
-        if (!(error instanceof KafkaError)) throw error;
-        const epochs = { groupEpoch: -1, assignmentEpoch: -1, topologyEpoch: -1 };
-        return { groupId, state: "", ...epochs, coordinatorId: -1, subtopologies: null, members: [], error };
-      }
-    }),
+  const outcomes = await askCoordinators(calls, groupIds, options, async ({ groupIds: some, nodeId, send }) => {
+    const { groups } = await send(ApiKey.StreamsGroupDescribe, { groupIds: some, includeAuthorizedOperations: false });
+    return outcomesOf(groups, "streams group", (group) => streamsGroupOf(group, nodeId));
+  });
+  const epochs = { groupEpoch: -1, assignmentEpoch: -1, topologyEpoch: -1 };
+  const nothing = { state: "", ...epochs, coordinatorId: -1, subtopologies: null, members: [] };
+  return outcomes.map((outcome, at) =>
+    outcome instanceof KafkaError ? { groupId: groupIds[at]!, ...nothing, error: outcome } : outcome,
   );
 }
 
-async function describeStreamsGroup(
-  calls: AdminCalls,
-  groupId: string,
-  options: CallOptions,
-): Promise<StreamsGroupDescription> {
-  const body = { groupIds: [groupId], includeAuthorizedOperations: false };
-  const answer = await calls.coordinator("group", groupId, ApiKey.StreamsGroupDescribe, body, options, (all) => {
-    const [group] = all.groups;
-    throwCode(group?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR, `streams group ${groupId}`, group?.errorMessage);
-  });
-  const group = answer.groups[0]!;
+function streamsGroupOf(group: Described, coordinatorId: number): StreamsGroupDescription {
+  const { groupId } = group;
   return {
     groupId,
     state: group.groupState,
     groupEpoch: group.groupEpoch,
     assignmentEpoch: group.assignmentEpoch,
     topologyEpoch: group.topology?.epoch ?? -1,
-    coordinatorId: await calls.cluster.coordinator("group", groupId),
+    coordinatorId,
     error: null,
     assignor: group.assignorName,
     subtopologies: group.topology?.subtopologies?.map(subtopologyOf) ?? null,

@@ -1,4 +1,6 @@
 // Finds out which groups read which topics.
+
+import { pipelinedCalls, sideBySide } from "@blumfeld/core/base";
 import { isCheckpointCommit } from "@blumfeld/core/model";
 import type { Admin } from "./admin.ts";
 import type { CallOptions } from "./calls.ts";
@@ -18,21 +20,21 @@ type GroupCalls = Pick<Admin, "describeGroups" | "describeShareGroupOffsets" | "
 /** Lists the groups that the user may describe, without those in which SQL jobs store the numbers of their checkpoints. */
 export async function listReadingGroups(admin: GroupCalls, options: CallOptions = {}): Promise<ReadingGroup[]> {
   const groups = await admin.listGroups(options);
-  const reading: ReadingGroup[] = [];
   const isShare = ({ type }: ListedGroup): boolean => type.toLowerCase() === "share";
-  for (const group of groups.filter(isShare)) {
-    const topics = new Set(
-      (await admin.describeShareGroupOffsets(group.groupId, null, options)).map(({ topic }) => topic),
-    );
-    reading.push({ ...group, topics, offsets: [], hasMembers: group.state !== "Empty" });
-  }
+  const ofShareGroup = async (group: ListedGroup): Promise<ReadingGroup> => {
+    const started = await admin.describeShareGroupOffsets(group.groupId, null, options);
+    const topics = new Set(started.map(({ topic }) => topic));
+    return { ...group, topics, offsets: [], hasMembers: group.state !== "Empty" };
+  };
   const others = groups.filter((group) => !isShare(group));
-  if (others.length === 0) return reading;
   const idsOf = (some: readonly ListedGroup[]): string[] => some.map(({ groupId }) => groupId);
-  const committed = await admin.listOffsetsOfGroups(idsOf(others), options);
   // A new group has members before it has offsets.
   const active = others.filter(({ protocolType, state }) => protocolType === "consumer" && state !== "Empty");
-  const described = await admin.describeGroups(idsOf(active), options);
+  const [reading, committed, described] = await Promise.all([
+    sideBySide(groups.filter(isShare), ofShareGroup, pipelinedCalls),
+    others.length === 0 ? [] : admin.listOffsetsOfGroups(idsOf(others), options),
+    admin.describeGroups(idsOf(active), options),
+  ]);
   const membersOf = new Map(described.map(({ groupId, members }) => [groupId, members]));
   for (const [index, group] of others.entries()) {
     const { error, offsets } = committed[index]!;

@@ -1,4 +1,6 @@
 // Transactions for administrators (KIP-664): lists and describes them, lists the producers of a partition, and aborts hanging transactions.
+
+import { pipelinedCalls, readAhead, sideBySide } from "@blumfeld/core/base";
 import { ApiKey, type ResponseOf } from "@blumfeld/core/protocol";
 import { clientError } from "../base/errors.ts";
 import type { TopicPartitionInput } from "../base/records.ts";
@@ -68,8 +70,7 @@ export async function listTransactions(
     ...(filter.runningMsMin === undefined ? {} : { durationFilter: BigInt(filter.runningMsMin) }),
     ...(filter.idPattern === undefined ? {} : { transactionalIdPattern: filter.idPattern }),
   };
-  const transactions: ListedTransaction[] = [];
-  for (const coordinatorId of filter.coordinatorIds ?? (await calls.brokerIds(options))) {
+  const lists = await sideBySide(filter.coordinatorIds ?? (await calls.brokerIds(options)), async (coordinatorId) => {
     const answer = await calls.broker(coordinatorId, ApiKey.ListTransactions, body, options, (all) =>
       throwCode(all.errorCode, `transactions of broker ${coordinatorId}`),
     );
@@ -78,15 +79,14 @@ export async function listTransactions(
         "CLIENT_INVALID_ARGUMENT",
         `the broker does not know these transaction states: ${answer.unknownStateFilters.join(", ")}`,
       );
-    for (const { producerId, transactionState, transactionalId } of answer.transactionStates)
-      transactions.push({
-        transactionalId,
-        producerId: Number(producerId),
-        state: transactionState,
-        coordinatorId,
-      });
-  }
-  return transactions;
+    return answer.transactionStates.map(({ producerId, transactionState, transactionalId }) => ({
+      transactionalId,
+      producerId: Number(producerId),
+      state: transactionState,
+      coordinatorId,
+    }));
+  });
+  return lists.flat();
 }
 
 export async function describeTransaction(
@@ -169,18 +169,22 @@ async function* producersOf(
     if (list === undefined) byLeader.set(leader, [{ topic, partition }]);
     else list.push({ topic, partition });
   }
-  for (const [leader, list] of byLeader)
-    for (let at = 0; at < list.length; at += partitionsPerRequestMax) {
-      const some = list.slice(at, at + partitionsPerRequestMax);
-      const found = leader < 0 ? new Map() : await producersAt(calls, leader, some, options);
-      // `found` lacks a partition if it has no leader, or if its leader has just changed. Then ask about this partition alone: that call waits for the new
-      // leader.
-      for (const place of some)
-        yield {
-          ...place,
-          producers: found.get(`${place.topic}-${place.partition}`) ?? (await describeProducers(calls, place, options)),
-        };
-    }
+  const requests = [...byLeader].flatMap(([leader, list]) =>
+    Array.from({ length: Math.ceil(list.length / partitionsPerRequestMax) }, (_, at) => ({
+      leader,
+      places: list.slice(at * partitionsPerRequestMax, (at + 1) * partitionsPerRequestMax),
+    })),
+  );
+  const ask = async ({ leader, places }: (typeof requests)[number]) => {
+    const found = leader < 0 ? new Map<string, never>() : await producersAt(calls, leader, places, options);
+    // `found` lacks a partition if it has no leader, or if its leader has just changed. Then ask about this partition
+    // alone: that call waits for the new leader.
+    return sideBySide(places, async (place) => ({
+      ...place,
+      producers: found.get(`${place.topic}-${place.partition}`) ?? (await describeProducers(calls, place, options)),
+    }));
+  };
+  for await (const some of readAhead(requests, ask)) yield* some;
 }
 
 /**
@@ -271,13 +275,12 @@ export async function findHangingTransactions(
   const producerIds = [...new Set(suspects.map(({ producer }) => producer.producerId))];
   const listed = await listTransactions(calls, { producerIds }, options);
   const idOf = new Map(listed.map(({ producerId, transactionalId }) => [producerId, transactionalId]));
-  const hanging: HangingTransaction[] = [];
-  for (const suspect of suspects) {
+  const judge = async (suspect: (typeof suspects)[number]): Promise<HangingTransaction[]> => {
     const transactionalId = idOf.get(suspect.producer.producerId) ?? null;
-    if (transactionalId !== null && (await isOpenIn(calls, transactionalId, suspect, options))) continue;
-    hanging.push({ ...suspect, transactionalId });
-  }
-  return hanging;
+    const isOpen = transactionalId !== null && (await isOpenIn(calls, transactionalId, suspect, options));
+    return isOpen ? [] : [{ ...suspect, transactionalId }];
+  };
+  return (await sideBySide(suspects, judge, pipelinedCalls)).flat();
 }
 
 /** Whether the coordinator lists the partition in an open transaction. If so, the coordinator will end that transaction. */

@@ -9,6 +9,9 @@ export interface CallBounds<Item> {
   readonly countMax?: number;
 }
 
+/** For small requests of Kafka's protocol, which share one connection to each broker instead of taking one each. */
+export const pipelinedCalls = { countMax: 500 } as const;
+
 type Items<Item> = Iterable<Item> | AsyncIterable<Item>;
 
 /** The calls that hold memory, in the order of their starts. */
