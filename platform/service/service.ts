@@ -75,7 +75,7 @@ export interface ServiceProtocol {
 
 export interface ServiceContext<D extends ServiceDefinitions = ServiceDefinitions> {
   readonly settings: Settings<D & HttpSettings>;
-  readonly http: Pick<HttpService, "route" | "guard">;
+  readonly http: Pick<HttpService, "route" | "guard" | "acceptsHost">;
   /**
    * Accepts connections with the service's other protocol, on the same addresses as HTTP. The first byte of a connection shows which protocol it has. The other
    * protocol may also come in WebSockets.

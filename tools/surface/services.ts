@@ -46,6 +46,7 @@ async function served(service: Service, bootstrapServers: string): Promise<strin
   const routes: { readonly method: string; readonly path: string; readonly handler: unknown }[] = [];
   const lines: string[] = [];
   const watched = (http: ServiceContext["http"]): ServiceContext["http"] => ({
+    acceptsHost: (host) => http.acceptsHost(host),
     guard: (check) => http.guard(check),
     route(method, path, ...rest) {
       routes.push({ method, path, handler: rest.at(-1) });

@@ -9,6 +9,7 @@ import type { RestContext, RestProxy } from "../proxy/rest-proxy.ts";
 import type { RestRoute } from "../proxy/route.ts";
 import { servicePath } from "../proxy/route.ts";
 import { checkCluster } from "../v3/resource.ts";
+import { forwardedUrl } from "./forwarded-url.ts";
 
 const isV3 = ({ path }: Pick<RestRoute, "path">): boolean => path.startsWith("/v3");
 
@@ -103,16 +104,16 @@ function withType(error: HttpError, type: string): HttpError {
 
 /**
  * Returns the function that finds the proxy's address for a request. This is the advertised address with the scheme that the client uses, or else the address
- * that the client has called.
+ * that the client has called, which may be that of a reverse proxy.
  */
-function baseUrlFrom({ settings }: RestContext): (request: HttpRequest) => string {
+function baseUrlFrom({ http, settings }: RestContext): (request: HttpRequest) => string {
   const advertised = settings.get("advertised.listeners").map((url) => url.replace(/\/+$/, ""));
   const host = settings.get("host.name") ?? "";
-  return ({ origin }) => {
+  return ({ headers, origin }) => {
     const scheme = origin.slice(0, origin.indexOf(":") + 1);
     const found = advertised.find((url) => url.startsWith(scheme)) ?? advertised[0];
     if (found !== undefined) return found;
-    if (host === "") return origin;
+    if (host === "") return forwardedUrl(origin, headers, (name) => http.acceptsHost(name));
     const url = new URL(origin);
     return `${scheme}//${host}${url.port === "" ? "" : `:${url.port}`}`;
   };

@@ -180,6 +180,11 @@ export class HttpService {
     });
   }
 
+  /** Whether the service responds to requests with this `Host` header. */
+  acceptsHost(host: string): boolean {
+    return this.#parts.pageGuard.acceptsHost(host);
+  }
+
   /**
    * Adds a check that every request has to pass before anything else, whatever its path is. It throws an HttpError to
    * refuse the request. `checksHost`: it replaces the check of `Host`, for a service that has logins of its own.
