@@ -1,6 +1,7 @@
 // `blum connector`: shows, creates and controls the connectors of a Connect worker, this project's or one written in Java.
 
 import { pathOf, type ShownStatus } from "@blumfeld/connect/client";
+import { sideBySide } from "@blumfeld/core/base";
 import { commandConfigVariable, profileOption } from "@blumfeld/terminal/connection/connection";
 import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
 import { textTable } from "@blumfeld/terminal/text-table";
@@ -151,8 +152,10 @@ async function create(io: CliIo, files: readonly string[], flags: ConnectorFlags
 
 async function validate(io: CliIo, files: readonly string[], flags: ConnectorFlags): Promise<void> {
   const client = await clientOf(io, flags);
-  const checked: { readonly file: string; readonly errors: readonly string[] }[] = [];
-  for (const file of files) checked.push({ file, errors: await configErrors(client, readConnectorFile(file), file) });
+  const checked = await sideBySide(files, async (file) => ({
+    file,
+    errors: await configErrors(client, readConnectorFile(file), file),
+  }));
   report(io, flags, checked, () =>
     checked
       .map(({ errors, file }) =>
@@ -202,12 +205,11 @@ async function logs(io: CliIo, name: string, flags: ConnectorFlags): Promise<voi
   const { connector, tasks } = await client.status(name);
   const workers = [...new Set([connector, ...tasks].map(({ worker_id: worker }) => worker))].filter((id) => id !== "");
   const scheme = new URL(workerAddress(io, flags).url).protocol;
-  const lines: LogLine[] = [];
-  for (const worker of workers) {
+  const ofWorkers = await sideBySide(workers, async (worker): Promise<LogLine[]> => {
     const found = await clientAt(io, flags, `${scheme}//${worker}`).call("GET", `${pathOf(name)}/logs`);
-    lines.push(...(found as Omit<LogLine, "worker">[]).map((line) => ({ ...line, worker })));
-  }
-  lines.sort((left, right) => (left.time < right.time ? -1 : 1));
+    return (found as Omit<LogLine, "worker">[]).map((line) => ({ ...line, worker }));
+  });
+  const lines = ofWorkers.flat().sort((left, right) => (left.time < right.time ? -1 : 1));
   report(io, flags, lines, () =>
     lines.map(({ level, message, time, worker }) => `${time} ${worker} ${level} ${message}\n`).join(""),
   );

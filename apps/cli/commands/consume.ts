@@ -9,6 +9,7 @@ import {
   type StartAt,
   type TopicPartitionInput,
 } from "@blumfeld/client";
+import { pipelinedCalls, sideBySide } from "@blumfeld/core/base";
 import { asUsage, withConnection } from "@blumfeld/terminal/connection/connection";
 import { collect } from "@blumfeld/terminal/connection/flags";
 import { placeOption } from "@blumfeld/terminal/connection/place-options";
@@ -100,7 +101,7 @@ async function consume(io: CliIo, topics: readonly string[], flags: ConsumeFlags
     if (flags.group !== undefined) {
       // Look up the topics first, so that a wrong topic name or broker address is reported soon. A group member would wait forever for a topic or broker that
       // does not exist.
-      for (const topic of topics) await consumer.partitionsFor(topic, { timeoutMs: topicWaitMsMax });
+      await partitionsOfEach(consumer, topics);
       consumer.subscribe(topics);
     }
     if (until !== null) await checkLeaders(consumer, assigned);
@@ -190,8 +191,9 @@ async function assign(
   startAt: StartAt,
 ): Promise<TopicPartitionInput[]> {
   const assigned: TopicPartitionInput[] = [];
-  for (const topic of topics) {
-    const all = (await consumer.partitionsFor(topic, { timeoutMs: topicWaitMsMax })).map(({ partition }) => partition);
+  const known = await partitionsOfEach(consumer, topics);
+  for (const [at, topic] of topics.entries()) {
+    const all = known[at]!.map(({ partition }) => partition);
     for (const partition of partitions ?? all) {
       if (partition >= all.length) {
         throw new CliFailure(
@@ -205,6 +207,11 @@ async function assign(
   }
   consumer.assign(assigned.map((where) => ({ ...where, startAt })));
   return assigned;
+}
+
+/** Lookups that wait at the same time share a request. */
+function partitionsOfEach(consumer: Consumer, topics: readonly string[]) {
+  return sideBySide(topics, (topic) => consumer.partitionsFor(topic, { timeoutMs: topicWaitMsMax }), pipelinedCalls);
 }
 
 /**

@@ -55,15 +55,17 @@ async function examine(io: CliIo, flags: DoctorFlags): Promise<void> {
   const check = async (admin: Admin) => {
     const silent = await checkAnyBrokerResponds(admin, bootstrapOf(io, flags));
     if (silent.length > 0) return { findings: [...silent, ...certificates.findings(Date.now())], outputs: [] };
-    const [workers, work] = await Promise.all([workerFacts(io, flags, admin), checkWork(io, flags, admin)]);
+    const asking = workerFacts(io, flags, admin);
+    const serviceTopics = async () => (await asking).topics;
+    const [workers, work, ofCluster] = await Promise.all([
+      asking,
+      checkWork(io, flags, admin),
+      withSample(io, flags, (options) =>
+        checkCluster(admin, bootstrapOf(io, flags), { ...options, auditsBucket: true, serviceTopics }),
+      ),
+    ]);
     const findings = [
-      ...(await withSample(io, flags, async (options) =>
-        checkCluster(admin, bootstrapOf(io, flags), {
-          ...options,
-          auditsBucket: true,
-          serviceTopics: workers.topics,
-        }),
-      )),
+      ...ofCluster,
       ...certificates.findings(Date.now()),
       ...workers.findings,
       ...work.findings,

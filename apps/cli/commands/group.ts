@@ -3,7 +3,7 @@
 import type { Admin, ListedGroup } from "@blumfeld/client";
 import { sum } from "@blumfeld/core/base";
 import { offsetCopyWarnings } from "@blumfeld/operations/groups/offset-copies";
-import { byPartition } from "@blumfeld/operations/groups/offsets";
+import { byPartition, offsetsOfGroups } from "@blumfeld/operations/groups/offsets";
 import { refuseShareGroup } from "@blumfeld/operations/groups/share-group-name";
 import { undoGroupPrefix } from "@blumfeld/operations/groups/undo";
 import { type ConnectionFlags, withAdmin, withConnection } from "@blumfeld/terminal/connection/connection";
@@ -126,9 +126,6 @@ function withoutLag(group: ListedGroup): GroupRow {
   return { ...group, lag: null, lagSeconds: null };
 }
 
-/** Offsets are requested for at most this many groups at the same time. */
-const groupsAtOnceMax = 16;
-
 async function withLags(
   admin: Admin,
   io: CliIo,
@@ -137,16 +134,14 @@ async function withLags(
 ): Promise<GroupRow[]> {
   // Leave out share groups, because they have no committed offsets.
   const asked = groups.filter(({ type }) => type !== "share");
-  const committed = new Map<string, Awaited<ReturnType<Admin["listGroupOffsets"]>>>();
-  for (let at = 0; at < asked.length; at += groupsAtOnceMax) {
-    await Promise.all(
-      asked.slice(at, at + groupsAtOnceMax).map(async ({ groupId }) => {
-        // The user may lack the permission to describe the group, or the group was deleted meanwhile. The group is shown without its lag.
-        const offsets = await admin.listGroupOffsets(groupId).catch(() => null);
-        if (offsets !== null) committed.set(groupId, offsets);
-      }),
-    );
-  }
+  const found = await offsetsOfGroups(
+    admin,
+    asked.map(({ groupId }) => groupId),
+  );
+  // The user may lack the permission to describe a group, or it was deleted meanwhile. It is shown without its lag.
+  const committed = new Map(
+    found.filter(({ error }) => error === null).map(({ groupId, offsets }) => [groupId, offsets]),
+  );
   const lags = await lagsOf(admin, io, flags, [...committed.values()], Date.now());
   const lagByGroup = new Map([...committed.keys()].map((groupId, at) => [groupId, lags[at]!]));
   return groups.map((group) => {

@@ -2,6 +2,7 @@
 
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { readAhead, sideBySide } from "@blumfeld/core/base";
 import { fileRulesIn } from "@blumfeld/host/disk";
 import { type CheckedSchema, differencesOf, parsed } from "@blumfeld/operations/schema/schema-check";
 import { RegistryCallError } from "@blumfeld/registry/client";
@@ -14,7 +15,7 @@ import { Registration, telling } from "../schema/registration.ts";
 import { type RegistryFlags, registryOf, withRegistry } from "../schema/registry-connection.ts";
 import { readable, readSchemaFiles, writeSchemaFile } from "../schema/schema-file.ts";
 import { typeScriptOf } from "../schema/schema-types.ts";
-import { withUsedFiles } from "../schema/used-files.ts";
+import { forEachFile, type LinkedFile, withUsedFiles } from "../schema/used-files.ts";
 
 const examples = `
 Examples:
@@ -98,8 +99,7 @@ const optionsFor: Readonly<Record<number, string>> = {
 
 async function list(io: CliIo, prefix: string | undefined, flags: SchemaFlags): Promise<void> {
   const registry = await clientOf(io, flags);
-  const schemas = [];
-  for (const subject of await registry.subjects(prefix)) schemas.push(await registry.version(subject, "latest"));
+  const schemas = await sideBySide(await registry.subjects(prefix), (subject) => registry.version(subject, "latest"));
   const facts = schemas.map(({ id, subject, type, version }) => ({ subject, type, version, id }));
   report(io, flags, facts, () =>
     textTable(
@@ -131,16 +131,16 @@ async function register(io: CliIo, paths: readonly string[], flags: SchemaFlags)
   const registered: { readonly subject: string; readonly id: number }[] = [];
   const files = await withUsedFiles(readSchemaFiles(paths, flags.subject), registry);
   const registration = new Registration(registry, files);
+  // One after another, so that the same files get the same ids in every new registry.
   for (const file of files) registered.push({ subject: file.subject, id: await registration.register(file) });
   report(io, flags, registered, () => registered.map(({ id, subject }) => `${subject}: id ${id}\n`).join(""));
 }
 
 async function check(io: CliIo, paths: readonly string[], flags: SchemaFlags): Promise<void> {
   const registry = await clientOf(io, flags);
-  const checked: CheckedSchema[] = [];
   const files = await withUsedFiles(readSchemaFiles(paths, flags.subject), registry);
   const registration = new Registration(registry, files);
-  for (const file of files) checked.push(await registration.check(file));
+  const checked = await forEachFile(files, (file) => registration.check(file));
   report(io, flags, checked, () => checked.map(verdictText).join(""));
   if (checked.some(({ differences }) => differences.length > 0)) process.exitCode = exitCode.failed;
 }
@@ -179,22 +179,27 @@ async function diff(io: CliIo, subject: string, versions: readonly string[], fla
 async function pull(io: CliIo, folder: string, prefix: string | undefined, flags: SchemaFlags): Promise<void> {
   const registry = await clientOf(io, flags);
   const files: string[] = [];
-  for (const subject of await registry.subjects(prefix))
-    files.push(writeSchemaFile(folder, await registry.version(subject, "latest")));
+  for await (const schema of readAhead(await registry.subjects(prefix), (subject) =>
+    registry.version(subject, "latest"),
+  ))
+    files.push(writeSchemaFile(folder, schema));
   report(io, flags, files, () => files.map((file) => `${file}\n`).join(""));
 }
 
 async function generate(io: CliIo, paths: readonly string[], flags: SchemaFlags): Promise<void> {
   const registry = await clientOf(io, flags);
-  const schemas = [];
-  if (paths.length > 0)
-    for (const file of await withUsedFiles(readSchemaFiles(paths), registry)) {
-      const parse = async () => schemaFormats[file.type].parse(file.text, await file.resolved());
-      schemas.push({ subject: file.subject, schema: await telling(file, parse) });
-    }
-  else
-    for (const subject of await registry.subjects())
-      schemas.push({ subject, schema: await parsed(registry, await registry.version(subject, "latest")) });
+  const ofFile = async (file: LinkedFile) => {
+    const parse = async () => schemaFormats[file.type].parse(file.text, await file.resolved());
+    return { subject: file.subject, schema: await telling(file, parse) };
+  };
+  const ofSubject = async (subject: string) => ({
+    subject,
+    schema: await parsed(registry, await registry.version(subject, "latest")),
+  });
+  const schemas =
+    paths.length > 0
+      ? await sideBySide(await withUsedFiles(readSchemaFiles(paths), registry), ofFile)
+      : await sideBySide(await registry.subjects(), ofSubject);
   const folder = flags.out!;
   mkdirSync(folder, { recursive: true });
   const written = typeScriptOf(schemas, fileRulesIn(folder)).map(({ name, text }) => {

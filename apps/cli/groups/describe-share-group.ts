@@ -1,7 +1,7 @@
 // `blum share-group list` and `describe`: a share group's members, their partitions, and the group's start offsets and lag. Changes nothing.
 
 import type { Admin, ListedGroup, ShareGroupOffset } from "@blumfeld/client";
-import { sum } from "@blumfeld/core/base";
+import { pipelinedCalls, sideBySide, sum } from "@blumfeld/core/base";
 import { byPartition, offsetsAt } from "@blumfeld/operations/groups/offsets";
 import { type ConnectionFlags, withAdmin } from "@blumfeld/terminal/connection/connection";
 import { type CliIo, report } from "@blumfeld/terminal/io";
@@ -18,19 +18,11 @@ interface ShareGroupRow extends Pick<ListedGroup, "groupId" | "state"> {
   readonly lag: number | null;
 }
 
-/** Offsets are requested for at most this many groups at the same time. */
-const groupsAtOnceMax = 16;
-
 export async function listShareGroups(io: CliIo, flags: ShareListFlags): Promise<void> {
   const states = flags.state?.split(",");
   const groups = await withAdmin(io, flags, async (admin) => {
     const listed = await admin.listShareGroups(states === undefined ? {} : { states });
-    const rows: ShareGroupRow[] = [];
-    for (let at = 0; at < listed.length; at += groupsAtOnceMax) {
-      const some = listed.slice(at, at + groupsAtOnceMax);
-      rows.push(...(await Promise.all(some.map((group) => rowOf(admin, group, flags.lag !== false)))));
-    }
-    return rows;
+    return sideBySide(listed, (group) => rowOf(admin, group, flags.lag !== false), pipelinedCalls);
   });
   report(io, flags, { groups }, () =>
     textTable(

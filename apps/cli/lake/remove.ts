@@ -175,11 +175,17 @@ async function deleteOffsets(
   if (isGone) await worker.call("DELETE", pathOf(name));
 }
 
+/** The catalog deletes the files of each table, with many calls to its bucket. */
+const dropsAtOnceMax = 8;
+
 /** Adds a line to `done` for each step, so that a failure can say how far the removal got. */
 async function carryOut({ admin, catalog, worker }: Services, { prefix }: Setup, plan: RemovalPlan, done: string[]) {
-  for (const table of plan.tables) {
-    await catalog.drop(table);
-    done.push(`removed the table ${table}, with its files`);
+  const dropped = new Set<string>();
+  try {
+    const drop = (table: string) => catalog.drop(table).then(() => dropped.add(table));
+    await sideBySide(plan.tables, drop, { countMax: dropsAtOnceMax });
+  } finally {
+    for (const table of plan.tables) if (dropped.has(table)) done.push(`removed the table ${table}, with its files`);
   }
   for (const namespace of new Set(plan.tables.map((table) => table.slice(0, table.lastIndexOf("."))))) {
     // A namespace that the user has named with --table may be older than the table.

@@ -80,9 +80,10 @@ export async function showStatus(io: CliIo, flags: LakeFlags): Promise<void> {
   const [sinks, existing] = await Promise.all([sinksOf(io, flags), catalog.tables()]);
   const tables = [...new Set([...existing, ...sinks.flatMap((sink) => sink.tables)])].sort();
   const sources = [...new Set(sinks.flatMap((sink) => sink.sources))];
-  const readings: SourceReadings[] = [];
-  for (const { connector, state } of sources)
-    if (state === "RUNNING") readings.push(await readingsOf(await clientOf(io, flags), connector));
+  const readings: SourceReadings[] = await sideBySide(
+    sources.filter(({ state }) => state === "RUNNING"),
+    async ({ connector }) => readingsOf(await clientOf(io, flags), connector),
+  );
   const pipelines = sinks.length === 0 ? null : await surveyPipelines(io, flags, "connect");
   const surveyedMs = Date.now();
   const describe = async (admin: Admin, table: string) => {

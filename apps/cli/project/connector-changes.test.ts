@@ -1,7 +1,7 @@
 import type { ConnectClient } from "@blumfeld/connect/client";
 import { pluginClasses } from "@blumfeld/operations/plugin-classes";
 import { expect, test } from "vitest";
-import { connectorChange } from "./connector-changes.ts";
+import { connectorDraft } from "./connector-changes.ts";
 
 const responses: Record<string, unknown> = {
   config: { "connector.class": "PostgresCdc" },
@@ -18,6 +18,6 @@ test.each([
   ["connector", pluginClasses.PostgresCdc, ["connector.class"]],
 ])("a stored short class name, compared for the kind %s with %s, changes %j", async (kind, wanted, expected) => {
   const connector = { name: "shop", config: { "connector.class": wanted } };
-  const changes = await connectorChange(worker, kind, connector, { count: 0 });
+  const changes = await (await connectorDraft(worker, kind, connector)).plan(0);
   expect(changes.flatMap(({ details }) => details)).toEqual(expected);
 });

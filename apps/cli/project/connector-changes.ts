@@ -6,8 +6,10 @@ import {
   pathOf,
   type ShownStatus,
 } from "@blumfeld/connect/client";
+import { sideBySide } from "@blumfeld/core/base";
 import { projectSetting } from "@blumfeld/core/model";
 import { hintWord } from "@blumfeld/host/system";
+import { besideOthers } from "@blumfeld/operations/desired/change-batches";
 import type { DesiredConnector } from "@blumfeld/operations/desired/desired-state";
 import type { PlannedChange } from "@blumfeld/operations/desired/planned-change";
 import { outboxRelayConfig } from "@blumfeld/operations/outbox-relay";
@@ -18,11 +20,7 @@ import { readConnectorFile } from "../connect/connector-file.ts";
 import { clientOf } from "../connect/worker-flags.ts";
 import { orObstacle } from "./obstacle.ts";
 import { type Planning, type Project, pathIn } from "./project.ts";
-
-/** How many tasks the changes that were planned so far add. They count for the user's budget. */
-export interface PlannedTasks {
-  count: number;
-}
+import { type Draft, type PlannedTasks, planWithBudget } from "./task-budget.ts";
 
 const taskCountOf = (config: ConnectorFile["config"] | null): number =>
   config === null ? 0 : Math.max(1, Number(config["tasks.max"]) || 1);
@@ -37,18 +35,19 @@ export async function connectorChanges(
     ...Array.from(project.connectors, ([name, wanted]) => ({ kind: "connector", name, wanted })),
     ...Array.from(project.outbox, ([name, wanted]) => ({ kind: "outbox", name, wanted })),
   ];
-  const changes: PlannedChange[] = [];
+  const deletions = await sideBySide(
+    entries.filter(({ wanted }) => wanted === "absent"),
+    ({ kind, name }) => orObstacle(kind, name, () => deletion(worker, kind, name, tasks)),
+  );
   const relays = new Map<string, string>();
-  for (const { kind, name } of entries.filter(({ wanted }) => wanted === "absent"))
-    changes.push(...(await orObstacle(kind, name, () => deletion(worker, kind, name, tasks))));
-  for (const { kind, name, wanted } of entries.filter((entry) => entry.wanted !== "absent")) {
-    const read = () =>
-      typeof wanted === "string" ? onlyRelayOf(name, wanted, relays) : connectorOf(project, name, wanted);
-    changes.push(
-      ...(await orObstacle(kind, name, () => connectorChange(worker, kind, ofProject(read(), project), tasks))),
-    );
-  }
-  return changes;
+  const others = entries
+    .filter(({ wanted }) => wanted !== "absent")
+    .map(({ kind, name, wanted }) => {
+      const read = () =>
+        typeof wanted === "string" ? onlyRelayOf(name, wanted, relays) : connectorOf(project, name, wanted);
+      return { kind, name, draft: async () => connectorDraft(worker, kind, ofProject(read(), project)) };
+    });
+  return [...deletions.flat(), ...(await planWithBudget(others, tasks))];
 }
 
 /** By this setting, a later plan finds the connectors that the project no longer declares. */
@@ -100,7 +99,7 @@ async function deletion(
   await worker.call("GET", `${pathOf(name)}?checkDelete=true`);
   tasks.count -= taskCountOf(stored);
   const make = async (): Promise<void> => void (await worker.call("DELETE", pathOf(name)));
-  return [{ action: "delete", kind, name, details: ["its offsets stay"], make }];
+  return [{ action: "delete", kind, name, details: ["its offsets stay"], ...besideOthers(make) }];
 }
 
 /** Empty unless the connector or one of its tasks has failed. */
@@ -114,16 +113,21 @@ async function failureOf(worker: ConnectClient, kind: string, name: string): Pro
   if (!failed) return [];
   const cause = failed.trace ? ` (${failed.trace.split("\n")[0]})` : "";
   const failures = [`it has failed${cause}; see \`blum connector status ${hintWord(name)}\``];
-  return [{ action: "change", kind, name, details: [], isUnchanged: true, failures, make: () => Promise.resolve() }];
+  return [
+    {
+      action: "change",
+      kind,
+      name,
+      details: [],
+      isUnchanged: true,
+      failures,
+      ...besideOthers(() => Promise.resolve()),
+    },
+  ];
 }
 
-/** Empty if the worker runs these settings already. Rejects if the worker would refuse them. */
-export async function connectorChange(
-  worker: ConnectClient,
-  kind: string,
-  connector: ConnectorFile,
-  tasks: PlannedTasks,
-): Promise<PlannedChange[]> {
+/** Its plan is empty if the worker runs these settings already. */
+export async function connectorDraft(worker: ConnectClient, kind: string, connector: ConnectorFile): Promise<Draft> {
   const { config, name } = connector;
   const stored = await storedConfig(worker, name);
   // Where `blum` chooses the classes, the short names that an earlier release has stored are the same classes.
@@ -135,12 +139,16 @@ export async function connectorChange(
   const changed = Object.keys({ ...stored, ...config })
     .filter((setting) => setting !== "name" && setting !== projectSetting && before[setting] !== after[setting])
     .map((setting) => (setting in config ? setting : `without ${setting}`));
-  if (stored !== null && changed.length === 0) return failureOf(worker, kind, name);
-  const errors = await configErrors(worker, connector, "it", tasks.count);
-  if (errors.length > 0) throw new CliFailure(errors.join("\n"));
-  tasks.count += taskCountOf(config) - taskCountOf(stored);
-  const make = async (): Promise<void> => void (await storeConnector(worker, connector));
-  return stored === null
-    ? [{ action: "create", kind, name, details: [], make }]
-    : [{ action: "change", kind, name, details: changed, make }];
+  if (stored !== null && changed.length === 0) return { addedTasks: 0, plan: () => failureOf(worker, kind, name) };
+  const addedTasks = taskCountOf(config) - taskCountOf(stored);
+  const plan = async (taskCount: number): Promise<PlannedChange[]> => {
+    const errors = await configErrors(worker, connector, "it", taskCount);
+    if (errors.length > 0) throw new CliFailure(errors.join("\n"));
+    // The connectors that give up tasks come first, because the others may need that room in the budget.
+    const sent = besideOthers(async () => void (await storeConnector(worker, connector)), addedTasks < 0 ? 0 : 1);
+    return stored === null
+      ? [{ action: "create", kind, name, details: [], ...sent }]
+      : [{ action: "change", kind, name, details: changed, ...sent }];
+  };
+  return { addedTasks, plan };
 }

@@ -2,6 +2,7 @@
 import { type Admin, describeTable } from "@blumfeld/client";
 import { projectSetting } from "@blumfeld/core/model";
 import { systemTimers } from "@blumfeld/host/process";
+import { besideOthers } from "@blumfeld/operations/desired/change-batches";
 import type { DesiredTable } from "@blumfeld/operations/desired/desired-state";
 import type { PlannedChange } from "@blumfeld/operations/desired/planned-change";
 import { type AssumedSchema, withAssumedSchemas } from "@blumfeld/registry/assumed";
@@ -21,10 +22,15 @@ import {
 import { sinkNameOf, tableNameOf } from "../lake/topic-routes.ts";
 import { registryOf } from "../schema/registry-connection.ts";
 import { gatewayOf } from "../sql/gateway-address.ts";
-import { connectorChange, type PlannedTasks } from "./connector-changes.ts";
+import { connectorDraft } from "./connector-changes.ts";
 import { awaitJobTable } from "./job-table.ts";
-import { orObstacle } from "./obstacle.ts";
 import type { Planning } from "./project.ts";
+import { type Draft, type PlannedTasks, planWithBudget } from "./task-budget.ts";
+
+/** Planning a table may read records of its topic, with a client of its own. */
+const tablesAtOnceMax = 16;
+
+const differs = ({ isUnchanged }: PlannedChange): boolean => isUnchanged !== true;
 
 export async function lakeChanges(
   planning: Planning,
@@ -35,10 +41,9 @@ export async function lakeChanges(
   const { io, project } = planning;
   if (project.lake.size === 0) return [];
   const existing = new Set((await admin.listTopics()).map(({ name }) => name));
-  const changes: PlannedChange[] = [];
-  for (const [topic, table] of project.lake) {
+  const entries = Array.from(project.lake, ([topic, table]) => {
     const name = tableNameOf(topic, table.table);
-    const planned = await orObstacle("table", name, async () => {
+    const draft = async (): Promise<Draft> => {
       const declared = project.topics.get(topic);
       if (declared === "absent" || (declared === undefined && !existing.has(topic)))
         throw new CliFailure(`there will be no topic ${topic}`, "declare it under topics");
@@ -69,23 +74,35 @@ export async function lakeChanges(
           await awaitJobTable(topic, await listJobs(await gatewayOf(io, planning.flags)), isDefined, systemTimers);
         await (await plan()).store();
       };
-      const found = await connectorChange(worker, "table", connector, tasks);
-      const differs = ({ isUnchanged }: PlannedChange): boolean => isUnchanged !== true;
-      if (found.some(differs))
-        return found.map((change) => ({ ...change, name, warnings: [...(change.warnings ?? []), ...warnings], make }));
       // The sink's settings have the columns of a live table, to which a script of the same run may add one.
       const follow = async (): Promise<void> => {
         if (project.sql.length + project.ksql.length === 0 || !(await isDefined())) return;
         const now = await plan();
-        if ((await connectorChange(worker, "table", now.connector, { count: 0 })).some(differs)) await now.store();
+        if ((await (await connectorDraft(worker, "table", now.connector)).plan(0)).some(differs)) await now.store();
       };
-      return [
-        { action: "change", kind: "table", details: [], isUnchanged: true, ...found[0], name, make: follow } as const,
-      ];
-    });
-    changes.push(...planned);
-  }
-  return changes;
+      const ofTable = ([found]: readonly PlannedChange[]): PlannedChange =>
+        found !== undefined && differs(found)
+          ? {
+              ...found,
+              name,
+              warnings: [...(found.warnings ?? []), ...warnings],
+              ...besideOthers(make, found.batched?.stage),
+            }
+          : {
+              action: "change",
+              kind: "table",
+              details: [],
+              isUnchanged: true,
+              ...found,
+              name,
+              ...besideOthers(follow),
+            };
+      const ofSink = await connectorDraft(worker, "table", connector);
+      return { ...ofSink, plan: async (taskCount) => [ofTable(await ofSink.plan(taskCount))] };
+    };
+    return { kind: "table", name, draft };
+  });
+  return planWithBudget(entries, tasks, tablesAtOnceMax);
 }
 
 function addFlagsOf({ format, interval = "60", set, ...rest }: DesiredTable): AddFlags {

@@ -1,5 +1,6 @@
 // Tests the order of a project's changes, and what `blum apply` makes and says when one of them is in the way.
 import { aclsOf } from "@blumfeld/operations/desired/access-changes";
+import { besideOthers } from "@blumfeld/operations/desired/change-batches";
 import { parseDesiredState } from "@blumfeld/operations/desired/desired-state";
 import type { PlannedChange } from "@blumfeld/operations/desired/planned-change";
 import { CliFailure } from "@blumfeld/terminal/failure";
@@ -104,4 +105,14 @@ test("a warning is printed once, and JSON has it too", async () => {
   expect(errors).toMatch(/warning:.* keys move\n.*warning:.* a group lags\n/);
   expect(out).not.toContain("keys move");
   expect(JSON.parse((await apply(ofTopics, {}, { json: true })).out).changes[0].warnings).toEqual(["keys move"]);
+});
+
+test("each refusal of a step is named, its other changes are made, and later kinds are not begun", async () => {
+  const refused = (text: string) => besideOthers(() => Promise.reject(new CliFailure(text)));
+  const { failure, made } = await apply(
+    { a: refused("no"), b: besideOthers(async () => {}), c: refused("never") },
+    { d: {} },
+  );
+  expect(failure).toContain("topic a: no\ntopic c: never\n1 of 4 changes were made");
+  expect(made).toEqual([]);
 });

@@ -1,9 +1,11 @@
 // Plans a whole project, and carries the plan out. Nothing is remembered between runs: each plan is the difference
 // between the files and the servers, so the next run finishes one that was interrupted.
 import type { Admin } from "@blumfeld/client";
+import { groupBy } from "@blumfeld/core/base";
 import { aclChanges, quotaChanges, userChanges } from "@blumfeld/operations/desired/access-changes";
+import { makeStep, stepsOf } from "@blumfeld/operations/desired/change-batches";
 import { brokerLeftovers } from "@blumfeld/operations/desired/leftovers";
-import { asUnchanged, type PlannedChange } from "@blumfeld/operations/desired/planned-change";
+import { asUnchanged, type PlannedChange, type Warn } from "@blumfeld/operations/desired/planned-change";
 import { settingChanges } from "@blumfeld/operations/desired/setting-changes";
 import { teamChanges } from "@blumfeld/operations/desired/team-changes";
 import { topicChanges } from "@blumfeld/operations/desired/topic-changes";
@@ -34,15 +36,16 @@ export async function planProject(planning: Planning, admin: Admin, cluster = ov
     quotaChanges(admin, project.quotas),
   ]);
   const ofBrokers = lists.flat();
-  const [ofServices, leftovers] = await Promise.all([
+  const [ofServices, checked, leftovers] = await Promise.all([
     cluster.serviceChanges(planning, admin, ofBrokers),
+    validated(admin, ofBrokers),
     cluster.brokerLeftovers(admin, project, project.name),
   ]);
   // A connector is deleted before its topics, which it would create again otherwise.
   const deletions = ofServices.filter(({ action }) => action === "delete");
   return [
     ...deletions,
-    ...(await validated(admin, deletions.length === 0 ? ofBrokers : ofBrokers.map(withoutAttempt))),
+    ...(deletions.length === 0 ? checked : checked.map(withoutAttempt)),
     ...ofServices.filter(({ action }) => action !== "delete"),
     ...leftovers.map(asUnchanged),
   ];
@@ -53,6 +56,27 @@ function withoutAttempt(change: PlannedChange): PlannedChange {
   const obstacle =
     "you have no Delete permission on it; if you have that on the cluster, delete the connectors in an earlier run";
   return change.mayBeDenied === true ? { ...change, obstacle } : change;
+}
+
+/** Ends after the first step in which a change has failed. */
+async function makeChanges(admin: Admin, changes: readonly PlannedChange[], warn: Warn): Promise<void> {
+  let doneCount = 0;
+  for (const step of stepsOf(changes)) {
+    // After a failure or an interruption, the next plan would no longer have these warnings.
+    for (const warning of step.flatMap(({ warnings = [] }) => warnings)) warn(warning);
+    const refusals = await makeStep(admin, step, warn);
+    doneCount += shownChanges(step.filter((change) => !refusals.has(change))).length;
+    if (refusals.size === 0) continue;
+    // A request that has failed as a whole is reported once, for its first change.
+    const byError = groupBy(
+      step.filter((change) => refusals.has(change)),
+      (change) => refusals.get(change),
+    );
+    throw new CliFailure(
+      Array.from(byError, ([error, [first]]) => `${first!.kind} ${first!.name}: ${failureText(error)}`).join("\n"),
+      `${doneCount} of ${shownChanges(changes).length} changes were made; apply the file again after correcting this`,
+    );
+  }
 }
 
 export async function applyProject(planning: Planning, cluster = overNetwork): Promise<void> {
@@ -72,20 +96,7 @@ export async function applyProject(planning: Planning, cluster = overNetwork): P
         "nothing was changed; read the plan, and carry it out with `blum apply --yes`",
       );
     }
-    const warn = (warning: string): void => io.error(warningLine(warning));
-    for (const [index, change] of changes.entries()) {
-      // After a failure or an interruption, the next plan would no longer have these warnings.
-      for (const warning of change.warnings ?? []) warn(warning);
-      try {
-        await change.make(admin, warn);
-      } catch (error) {
-        const done = shownChanges(changes.slice(0, index)).length;
-        throw new CliFailure(
-          `${change.kind} ${change.name}: ${failureText(error)}`,
-          `${done} of ${shownChanges(changes).length} changes were made; apply the file again after correcting this`,
-        );
-      }
-    }
+    await makeChanges(admin, changes, (warning) => io.error(warningLine(warning)));
     const made = flags.json === true ? changes : changes.map((change) => ({ ...change, warnings: [] }));
     printChanges(io, flags, made, "made");
   });

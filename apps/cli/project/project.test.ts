@@ -6,10 +6,11 @@ import { queryFailures } from "../ksql/run-apply.ts";
 import { converterOptions, sampleOfSink } from "../lake/record-format.ts";
 import { scriptStepOf } from "../sql/run-apply.ts";
 import { temporaryFolder } from "../test-support/blum-process.ts";
-import { connectorChange, onlyRelayOf } from "./connector-changes.ts";
+import { connectorDraft, onlyRelayOf } from "./connector-changes.ts";
 import { stampOf } from "./file-stamps.ts";
 import { printChanges } from "./plan-text.ts";
 import { inputsOf, readProject, servicesOf } from "./project.ts";
+import { planWithBudget } from "./task-budget.ts";
 import { writeFiles } from "./test-support/shop-files.ts";
 
 function projectOf(text: string, folder = temporaryFolder()) {
@@ -66,8 +67,8 @@ test("a changed connector shows the names of its settings, and a failed one its 
     if (path.endsWith("/status")) return status;
     return method === "GET" ? { ...stored, name: "a" } : { configs: [] };
   }
-  const plan = (config: Record<string, string>) =>
-    connectorChange({ call } as unknown as ConnectClient, "connector", { name: "a", config }, { count: 0 });
+  const plan = async (config: Record<string, string>) =>
+    (await connectorDraft({ call } as unknown as ConnectClient, "connector", { name: "a", config })).plan(0);
   expect(await plan(stored)).toEqual([]);
   expect(await plan({ "connector.class": "A", password: "new" })).toMatchObject([
     { action: "change", details: ["password", "without topic"] },
@@ -85,7 +86,8 @@ test("the worker is told how many tasks the earlier changes add", async () => {
   const call = async (method: string, path: string) => (method === "GET" ? {} : paths.push(path) && { configs: [] });
   const connector = { name: "a", config: { "connector.class": "A", "tasks.max": "4" } };
   const tasks = { count: 2 };
-  await connectorChange({ call } as unknown as ConnectClient, "connector", connector, tasks);
+  const draft = () => connectorDraft({ call } as unknown as ConnectClient, "connector", connector);
+  await planWithBudget([{ kind: "connector", name: "a", draft }], tasks);
   expect([paths, tasks.count]).toEqual([["/connector-plugins/A/config/validate?plannedTasks=2"], 5]);
 });
 

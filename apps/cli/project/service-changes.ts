@@ -21,8 +21,11 @@ export async function serviceChanges(
   ofBrokers: readonly PlannedChange[],
 ): Promise<PlannedChange[]> {
   requireDistinctConnectors(planning.project);
-  const { changes, schemas } = await schemaChanges(planning);
-  const assumed = { schemas, topics: await assumedTopics(planning.project, admin, ofBrokers) };
+  const [{ changes, schemas }, topics] = await Promise.all([
+    schemaChanges(planning),
+    assumedTopics(planning.project, admin, ofBrokers),
+  ]);
+  const assumed = { schemas, topics };
   const tasks = { count: 0 };
   const ofConnectors = connectorChanges(planning, tasks);
   const [work, connectors, ksql, sql, lake] = await Promise.all([
@@ -51,27 +54,41 @@ function requireDistinctConnectors(project: Project): void {
     throw new CliFailure(`${file}: two entries need the connector ${repeated}`, "rename one of them", exitCode.usage);
 }
 
-async function assumedTopics(project: Project, admin: Admin, changes: readonly PlannedChange[]) {
-  const topics: AssumedTopic[] = [];
-  for (const { action, name } of changes.filter(({ kind }) => kind === "topic")) {
-    const topic = project.topics.get(name)!;
-    if (topic === "absent") {
-      topics.push({ name, partitions: 0 });
-      continue;
-    }
+/** The topics as the scripts will find them. */
+async function assumedTopics(
+  project: Project,
+  admin: Admin,
+  changes: readonly PlannedChange[],
+): Promise<AssumedTopic[]> {
+  if (project.ksql.length + project.sql.length === 0) return [];
+  const changed = changes
+    .filter(({ kind }) => kind === "topic")
+    .map(({ action, name }) => ({ action, name, topic: project.topics.get(name)! }));
+  const unsized = changed.filter(({ topic }) => topic !== "absent" && topic.partitions === undefined);
+  const namesFor = (wanted: string) => unsized.filter(({ action }) => action === wanted).map(({ name }) => name);
+  const existing = namesFor("change");
+  const [described, defaultCount] = await Promise.all([
+    existing.length === 0 ? [] : admin.describeTopics(existing),
+    defaultPartitionCount(admin, namesFor("create")),
+  ]);
+  const counts = new Map(described.map(({ name, partitions }) => [name, partitions.length]));
+  return changed.map(({ name, topic }) => {
+    if (topic === "absent") return { name, partitions: 0 };
     const retention = topic.configs["retention.ms"];
-    topics.push({
+    return {
       name,
-      partitions: topic.partitions ?? (await partitionCountOf(admin, name, action === "create")),
+      partitions: topic.partitions ?? counts.get(name) ?? defaultCount,
       ...(retention !== undefined && { retentionMs: retention === null ? null : Number(retention) }),
-    });
-  }
-  return topics;
+    };
+  });
 }
 
-async function partitionCountOf(admin: Admin, name: string, isNew: boolean): Promise<number> {
-  if (!isNew) return (await admin.describeTopics([name]))[0]!.partitions.length;
+/** All new topics get the same number, so one that the brokers accept is enough. */
+const triedTopicsMax = 20;
+
+async function defaultPartitionCount(admin: Admin, newNames: readonly string[]): Promise<number> {
+  const topics = newNames.slice(0, triedTopicsMax).map((name) => ({ name }));
   // A refusal is reported as the obstacle of the topic itself.
-  const [tried] = await admin.createTopics([{ name }], { validateOnly: true });
-  return Math.max(1, tried?.partitions ?? 1);
+  const tried = topics.length === 0 ? [] : await admin.createTopics(topics, { validateOnly: true });
+  return Math.max(1, ...tried.map(({ partitions }) => partitions));
 }

@@ -2,6 +2,7 @@
 // say which name they miss, and the file for it is looked for near the file that uses it.
 import { existsSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
+import { groupBy, sideBySide } from "@blumfeld/core/base";
 import { RegistryCallError, type RegistryClient } from "@blumfeld/registry/client";
 import { type ResolvedReference, SchemaError, schemaFormats } from "@blumfeld/schemas";
 import { CliFailure } from "@blumfeld/terminal/failure";
@@ -19,6 +20,37 @@ export async function withUsedFiles(files: readonly SchemaFile[], registry: Regi
   const linker = new Linker(files, registry);
   for (const file of files) await linker.link(file, []);
   return [...linker.linked.values()];
+}
+
+/**
+ * The stage of each file of `withUsedFiles`, from 0 on. A file comes after those that it uses or refers to, and after an
+ * earlier one of its subject. The files of one stage do not depend on each other.
+ */
+export function stagesOf(files: readonly LinkedFile[]): Map<LinkedFile, number> {
+  const stages = new Map<LinkedFile, number>();
+  const bySubject = new Map<string, number>();
+  for (const file of files) {
+    const needed = [file, ...file.references, ...file.uses.map((use) => use.file)];
+    const stage = 1 + Math.max(...needed.map(({ subject }) => bySubject.get(subject) ?? -1));
+    stages.set(file, stage);
+    bySubject.set(file.subject, stage);
+  }
+  return stages;
+}
+
+/** A check takes several calls, which cost the registry little. */
+const filesAtOnceMax = 100;
+
+/** Calls for the files of one stage side by side. Returns the results in the order of `files`. */
+export async function forEachFile<Result>(
+  files: readonly LinkedFile[],
+  call: (file: LinkedFile) => Promise<Result>,
+): Promise<Result[]> {
+  const stages = stagesOf(files);
+  const results = new Map<LinkedFile, Result>();
+  for (const stage of groupBy(files, (file) => stages.get(file)).values())
+    await sideBySide(stage, async (file) => results.set(file, await call(file)), { countMax: filesAtOnceMax });
+  return files.map((file) => results.get(file)!);
 }
 
 class Linker {

@@ -2,9 +2,10 @@
 // cluster answers.
 
 import type { Admin, GroupOffset, ListedGroup } from "@blumfeld/client";
+import { pipelinedCalls, sideBySide } from "@blumfeld/core/base";
 import { positionsAmong } from "@blumfeld/core/model";
 import { callHttp } from "@blumfeld/host/http";
-import { offsetsAt } from "@blumfeld/operations/groups/offsets";
+import { offsetsAt, offsetsOfGroups } from "@blumfeld/operations/groups/offsets";
 import { undoGroupPrefix } from "@blumfeld/operations/groups/undo";
 import type { ConnectionFlags } from "@blumfeld/terminal/connection/connection";
 import type { CliIo } from "@blumfeld/terminal/io";
@@ -50,7 +51,6 @@ export interface Sample {
 /** A sample contains at most this many partitions. This limits the load that `blum top` itself causes. */
 export const partitionsMax = 20_000;
 export const groupsMax = 200;
-const groupsAtOnceMax = 16;
 const pageMsMax = 5000;
 
 export interface SampleOptions {
@@ -124,8 +124,7 @@ interface Standing extends GroupOffset {
   readonly openCount?: number | null;
 }
 
-async function standingsOf(admin: Admin, { groupId, type }: ListedGroup): Promise<Standing[]> {
-  if (type !== "share") return positionsAmong(await admin.listGroupOffsets(groupId));
+async function shareStandingsOf(admin: Admin, groupId: string): Promise<Standing[]> {
   const offsets = await admin.describeShareGroupOffsets(groupId);
   return offsets.map(({ error, lag, leaderEpoch, partition, startOffset, topic }) => ({
     topic,
@@ -144,12 +143,18 @@ async function sampleLags(
   flags: ConnectionFlags,
   groups: readonly ListedGroup[],
 ): Promise<PartitionLag[][]> {
-  const standings: Standing[][] = [];
-  for (let at = 0; at < groups.length; at += groupsAtOnceMax) {
-    const some = groups.slice(at, at + groupsAtOnceMax);
-    // The user may lack the permission to describe the group, or the group was deleted meanwhile. The group is shown without its lag.
-    standings.push(...(await Promise.all(some.map((group) => standingsOf(admin, group).catch(() => [])))));
-  }
+  const idsOf = (isShare: boolean) =>
+    groups.filter(({ type }) => (type === "share") === isShare).map(({ groupId }) => groupId);
+  // The user may lack the permission to describe a group, or it was deleted meanwhile. It is shown without its lag.
+  const ofShareGroup = async (groupId: string) =>
+    [groupId, await shareStandingsOf(admin, groupId).catch(() => [])] as const;
+  const [committed, started] = await Promise.all([
+    offsetsOfGroups(admin, idsOf(false)),
+    sideBySide(idsOf(true), ofShareGroup, pipelinedCalls),
+  ]);
+  const byGroup = new Map<string, readonly Standing[]>(started);
+  for (const { groupId, offsets } of committed) byGroup.set(groupId, positionsAmong(offsets));
+  const standings = groups.map(({ groupId }) => byGroup.get(groupId)!);
   const lags = await lagsOf(admin, io, flags, standings, Date.now());
   return lags.map((partitions, group) =>
     partitions.map((one, at) => ({ ...one, lag: standings[group]![at]!.openCount ?? one.lag })),

@@ -1,5 +1,6 @@
 // Finds the copies that the arguments of `blum verify` name.
 import { ConnectCallError, type ConnectClient, type CopyList, pathOf } from "@blumfeld/connect/client";
+import { sideBySide } from "@blumfeld/core/base";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { exitCode } from "@blumfeld/terminal/io";
 import { plainText } from "@blumfeld/terminal/plain-text";
@@ -32,16 +33,18 @@ export async function findCopies(worker: Worker, name: string, table: string | u
   );
   if (namingSinks.length + routingSinks.length === 0)
     throw failure(`${name} is neither a connector nor a table that one writes`, "blum lake status shows the tables");
-  const lists: CopyList[] = [];
-  for (const { sink } of namingSinks.length > 0 ? namingSinks : routingSinks) {
-    try {
-      lists.push(await copiesOf(worker, sink));
-    } catch (error) {
-      // A sink of somebody else may have nothing to do with this table.
-      if (namingSinks.length > 0 || !(error instanceof CliFailure)) throw error;
-      lists.push({ copies: [], refused: [{ topic: sink, reason: error.message }] });
-    }
-  }
+  const lists = await sideBySide(
+    namingSinks.length > 0 ? namingSinks : routingSinks,
+    async ({ sink }): Promise<CopyList> => {
+      try {
+        return await copiesOf(worker, sink);
+      } catch (error) {
+        // A sink of somebody else may have nothing to do with this table.
+        if (namingSinks.length > 0 || !(error instanceof CliFailure)) throw error;
+        return { copies: [], refused: [{ topic: sink, reason: error.message }] };
+      }
+    },
+  );
   return copiesNamed(lists, name, `no sink keeps ${name} as a copy that can be compared`);
 }
 

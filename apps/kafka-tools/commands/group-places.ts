@@ -1,7 +1,7 @@
 // The partitions and offsets that the options of Kafka's group tools select for a reset.
 import { readFileSync } from "node:fs";
 import type { Admin } from "@blumfeld/client";
-import { decodeText } from "@blumfeld/core/base";
+import { decodeText, groupByTopic } from "@blumfeld/core/base";
 import type { LogPlace } from "@blumfeld/core/model";
 import { type Place, partitionsOf } from "@blumfeld/operations/groups/offsets";
 import { planOffsets, type ResetAim } from "@blumfeld/operations/groups/plan-offsets";
@@ -65,11 +65,13 @@ export async function scopeOf(admin: Admin, flags: ResetFlags, committed: readon
       throw usageFailure("One of the reset scopes should be defined: --all-topics, --topic.");
     return [...committed];
   }
+  const nameIn = (text: string): string => text.replace(/:[^:]*$/, "");
+  const existing = groupByTopic(await partitionsOf(admin, [...new Set(flags.topic.map(nameIn))]));
   const places: Place[] = [];
   for (const text of flags.topic) {
     const at = text.lastIndexOf(":");
-    const name = at < 0 ? text : text.slice(0, at);
-    const all = (await partitionsOf(admin, [name])).map(({ partition }) => partition);
+    const name = nameIn(text);
+    const all = (existing.get(name) ?? []).map(({ partition }) => partition);
     const wanted =
       at < 0
         ? all

@@ -1,10 +1,12 @@
 // `kafka-consumer-groups`: lists, describes, resets and deletes consumer groups.
 
-import type { Admin, GroupDescription, GroupMember, GroupOffset } from "@blumfeld/client";
+import type { Admin, ClusterDescription, GroupDescription, GroupMember, GroupOffset } from "@blumfeld/client";
+import { groupBy, pipelinedCalls, sideBySide } from "@blumfeld/core/base";
 import { LinearRegex, RegexProblem } from "@blumfeld/core/java";
+import { throwRefused } from "@blumfeld/operations/base/refused-items";
 import { offsetCopyWarnings } from "@blumfeld/operations/groups/offset-copies";
-import { byPartition, offsetsAt, type Place } from "@blumfeld/operations/groups/offsets";
-import { planOffsets } from "@blumfeld/operations/groups/plan-offsets";
+import { byPartition, lookUpEnds, offsetsOfGroups, type Place } from "@blumfeld/operations/groups/offsets";
+import { type LogBounds, planOffsets } from "@blumfeld/operations/groups/plan-offsets";
 import { undoGroupPrefix } from "@blumfeld/operations/groups/undo";
 import { collect } from "@blumfeld/terminal/connection/flags";
 import { CliFailure } from "@blumfeld/terminal/failure";
@@ -17,6 +19,7 @@ import {
   type NewPlace,
   offsetLines,
   placesInFile,
+  positionOf,
   type ResetFlags,
   requireOneReset,
   scopeOf,
@@ -61,10 +64,7 @@ async function run(io: CliIo, flags: GroupsFlags): Promise<void> {
   await withAdmin(io, flags, async (admin) => {
     if (action === "list") return list(io, admin, flags);
     const groupIds = await groupsOf(admin, flags);
-    if (action === "describe") {
-      for (const groupId of groupIds) await describe(io, admin, groupId, flags);
-      return;
-    }
+    if (action === "describe") return describe(io, admin, groupIds, flags);
     if (action === "delete") return remove(io, admin, groupIds);
     if (action === "delete-offsets") return deleteOffsets(io, admin, groupIds[0]!, flags);
     return reset(io, admin, groupIds, flags);
@@ -128,34 +128,49 @@ async function list(io: CliIo, admin: Admin, flags: GroupsFlags): Promise<void> 
     );
 }
 
-async function describe(io: CliIo, admin: Admin, groupId: string, flags: GroupsFlags): Promise<void> {
-  const [group] = await admin.describeGroups([groupId]);
-  if (group!.error !== null) throw group!.error;
-  if (group!.state === "Empty" || group!.state === "Dead")
-    io.error(
-      `\nConsumer group '${groupId}' ${group!.state === "Dead" ? "does not exist" : "has no active members"}.\n`,
-    );
-  else if (group!.state !== "Stable") io.error(`\nWarning: Consumer group '${groupId}' is rebalancing.\n`);
-  if (flags.members === true) return describeMembers(io, group!, flags.verbose === true);
-  if (flags.state !== undefined) return describeState(io, admin, group!, flags.verbose === true);
-  return describeOffsets(io, admin, group!, flags.verbose === true);
+async function describe(io: CliIo, admin: Admin, groupIds: readonly string[], flags: GroupsFlags): Promise<void> {
+  const isVerbose = flags.verbose === true;
+  const shown = flags.members === true ? "members" : flags.state === undefined ? "offsets" : "state";
+  const [groups, committed, cluster] = await Promise.all([
+    admin.describeGroups(groupIds),
+    shown === "offsets" ? offsetsOfGroups(admin, groupIds) : [],
+    shown === "state" ? admin.describeCluster() : null,
+  ]);
+  const places = committed.map(({ offsets }, at) => placesRead(groups[at]!, offsets));
+  const endsOf = await lookUpEnds(admin, places.flat());
+  for (const [at, group] of groups.entries()) {
+    const { error, groupId, state } = group;
+    if (error !== null) throw error;
+    if (state === "Empty" || state === "Dead")
+      io.error(`\nConsumer group '${groupId}' ${state === "Dead" ? "does not exist" : "has no active members"}.\n`);
+    else if (state !== "Stable") io.error(`\nWarning: Consumer group '${groupId}' is rebalancing.\n`);
+    if (shown === "members") describeMembers(io, group, isVerbose);
+    else if (shown === "state") describeState(io, cluster!, group, isVerbose);
+    else if (committed[at]!.error !== null) throw committed[at]!.error;
+    else describeOffsets(io, group, committed[at]!.offsets, await endsOf(places[at]!), isVerbose);
+  }
 }
 
-async function describeOffsets(io: CliIo, admin: Admin, group: GroupDescription, isVerbose: boolean): Promise<void> {
+/** The partitions in which the group has an offset or a member, sorted. */
+function placesRead({ members }: GroupDescription, offsets: readonly GroupOffset[]): Place[] {
+  const all = [...offsets, ...members.flatMap(({ assignment }) => assignment)];
+  return [...new Map(all.map((one) => [`${one.topic}-${one.partition}`, one])).values()].sort(byPartition);
+}
+
+/** `ends` is in the order of `placesRead`. */
+function describeOffsets(
+  io: CliIo,
+  group: GroupDescription,
+  offsets: readonly GroupOffset[],
+  ends: readonly number[],
+  isVerbose: boolean,
+): void {
   const { groupId, members } = group;
-  const committed = new Map(
-    (await admin.listGroupOffsets(groupId)).map((one) => [`${one.topic}-${one.partition}`, one]),
-  );
+  const committed = new Map(offsets.map((one) => [`${one.topic}-${one.partition}`, one]));
   const owners = new Map<string, GroupMember>();
-  const places = new Map<string, Place>(committed);
   for (const member of members)
-    for (const { partition, topic } of member.assignment) {
-      owners.set(`${topic}-${partition}`, member);
-      places.set(`${topic}-${partition}`, { topic, partition });
-    }
-  const sorted = [...places.values()].sort(byPartition);
-  const ends = await offsetsAt(admin, sorted, "latest");
-  const rows = sorted.map(({ partition, topic }, at) => {
+    for (const { partition, topic } of member.assignment) owners.set(`${topic}-${partition}`, member);
+  const rows = placesRead(group, offsets).map(({ partition, topic }, at) => {
     const one: GroupOffset | undefined = committed.get(`${topic}-${partition}`);
     const offset = one === undefined || one.offset < 0 ? null : one.offset;
     const end = ends[at]! < 0 ? null : ends[at]!;
@@ -215,9 +230,8 @@ function assignmentText(assignment: readonly Place[]): string {
   return byTopic.size === 0 ? "-" : Array.from(byTopic, ([topic, ids]) => `${topic}(${ids.join(",")})`).join(", ");
 }
 
-async function describeState(io: CliIo, admin: Admin, group: GroupDescription, isVerbose: boolean): Promise<void> {
+function describeState(io: CliIo, { nodes }: ClusterDescription, group: GroupDescription, isVerbose: boolean): void {
   const { assignor, coordinatorId, groupEpoch, groupId, members, state } = group;
-  const { nodes } = await admin.describeCluster();
   const place = nodes.find(({ nodeId }) => nodeId === coordinatorId);
   const coordinator = `${place?.host}:${place?.port}  (${coordinatorId})`;
   const epoch = groupEpoch < 0 ? "-" : groupEpoch;
@@ -294,23 +308,44 @@ async function reset(io: CliIo, admin: Admin, groupIds: readonly string[], flags
         "stop the group's members first",
       );
   const inFile = flags.fromFile === undefined ? null : await placesInFile(admin, flags.fromFile, groupIds);
-  const planned = new Map<string, readonly NewPlace[]>();
-  for (const groupId of groupIds) {
+  const planned = inFile ?? (await newPlacesOf(admin, groupIds, flags));
+  for (const groupId of groupIds)
     if (inFile?.get(groupId)?.length === 0) io.out(`\nError: No reset plan for group ${groupId} found.\n`);
-    planned.set(groupId, inFile?.get(groupId) ?? (await placesOf(admin, groupId, flags)));
-  }
   // The new offsets of all groups are known now. The groups are changed only after that, so that an error while looking up the offsets leaves all groups as
   // they were.
-  if (flags.execute === true)
-    for (const [groupId, places] of planned)
-      for (const { error } of await admin.alterGroupOffsets(groupId, places)) if (error !== null) throw error;
+  const commit = async ([groupId, places]: [string, readonly NewPlace[]]): Promise<void> =>
+    throwRefused(await admin.alterGroupOffsets(groupId, places));
+  if (flags.execute === true) await sideBySide(planned, commit, pipelinedCalls);
   printReset(io, planned, flags);
 }
 
-async function placesOf(admin: Admin, groupId: string, flags: GroupsFlags): Promise<NewPlace[]> {
-  const committed = (await admin.listGroupOffsets(groupId)).filter(({ offset }) => offset >= 0);
-  const offsets = new Map(committed.map((one) => [`${one.topic}-${one.partition}`, one.offset]));
-  return planOffsets(admin, await scopeOf(admin, flags, committed), aimOf(flags, offsets));
+async function newPlacesOf(
+  admin: Admin,
+  groupIds: readonly string[],
+  flags: GroupsFlags,
+): Promise<Map<string, NewPlace[]>> {
+  if (groupIds.length === 0) return new Map();
+  const [groups, named] = await Promise.all([
+    offsetsOfGroups(admin, [...new Set(groupIds)]),
+    scopeOf(admin, flags, []),
+  ]);
+  throwRefused(groups);
+  const places = groups.flatMap(({ groupId, offsets }) => {
+    const committed = offsets.filter(({ offset }) => offset >= 0);
+    const aim = aimOf(flags, new Map(committed.map((one) => [`${one.topic}-${one.partition}`, one.offset])));
+    return (flags.topic.length > 0 ? named : committed).map(({ partition, topic }) => ({
+      topic,
+      partition,
+      groupId,
+      aim,
+    }));
+  });
+  // Without a position for all groups, the aim of each is a function of its own offsets.
+  const ownAim = (place: (typeof places)[number], log: LogBounds): number =>
+    (place.aim as (place: Place, log: LogBounds) => number)(place, log);
+  const planned = await planOffsets(admin, places, positionOf(flags) ?? ownAim);
+  const byGroup = groupBy([...planned.keys()], (at) => places[at]!.groupId);
+  return new Map(groupIds.map((groupId) => [groupId, (byGroup.get(groupId) ?? []).map((at) => planned[at]!)]));
 }
 
 function printReset(io: CliIo, planned: ReadonlyMap<string, readonly NewPlace[]>, flags: GroupsFlags): void {

@@ -1,5 +1,6 @@
 // `kafka-share-groups`: lists, describes, resets and deletes share groups.
 import type { Admin, ShareGroupDescription } from "@blumfeld/client";
+import { throwRefused } from "@blumfeld/operations/base/refused-items";
 import { byPartition } from "@blumfeld/operations/groups/offsets";
 import { planOffsets } from "@blumfeld/operations/groups/plan-offsets";
 import { collect } from "@blumfeld/terminal/connection/flags";
@@ -7,9 +8,11 @@ import { CliFailure } from "@blumfeld/terminal/failure";
 import type { CliIo } from "@blumfeld/terminal/io";
 import type { Command } from "commander";
 import { actionOf, type KafkaToolFlags, kafkaTool, padded, usageFailure } from "../base/kafka-tool.ts";
+import { printInOrder } from "../base/ordered-output.ts";
 import { withAdmin } from "./client-properties.ts";
 import {
   aimOf,
+  type NewPlace,
   offsetLines,
   placesInFile,
   type ResetFlags,
@@ -54,15 +57,14 @@ async function run(io: CliIo, flags: ShareFlags): Promise<void> {
     if (groupIds.length === 0) throw usageFailure("One of the following options is required: --group, --all-groups");
     // Brokers delete groups of any type, so check first that all are share groups.
     const groups = await admin.describeShareGroups(groupIds);
-    for (const { error } of groups) if (error !== null) throw error;
-    for (const group of groups) {
-      if (action === "describe") await describe(io, admin, group, flags);
-      else if (action === "delete") await admin.deleteShareGroup(group.groupId);
-      else if (action === "delete-offsets") await deleteOffsets(io, admin, group.groupId, flags);
-      else await reset(io, admin, group, flags, groupIds);
-    }
+    throwRefused(groups);
+    if (action === "describe") return printInOrder(io, groups, (own, group) => describe(own, admin, group, flags));
+    if (action === "delete-offsets")
+      return printInOrder(io, groupIds, (own, id) => deleteOffsets(own, admin, id, flags));
+    if (action === "reset-offsets") return resetAll(io, admin, groups, flags);
+    throwRefused(await admin.deleteGroups(groupIds));
     const names = groupIds.map((groupId) => `'${groupId}'`).join(", ");
-    if (action === "delete") io.out(`Deletion of requested share groups (${names}) was successful.\n`);
+    io.out(`Deletion of requested share groups (${names}) was successful.\n`);
   });
 }
 
@@ -122,33 +124,42 @@ async function deleteOffsets(io: CliIo, admin: Admin, groupId: string, { topic }
   if (failed !== undefined) throw failed.error!;
 }
 
+async function resetAll(
+  io: CliIo,
+  admin: Admin,
+  groups: readonly ShareGroupDescription[],
+  flags: ShareFlags,
+): Promise<void> {
+  requireOneReset(flags);
+  const active = groups.find(({ members }) => members.length > 0);
+  if (active !== undefined)
+    throw new CliFailure(
+      `Share group '${active.groupId}' is not empty: its state is ${active.state}`,
+      "stop the group's members first",
+    );
+  const groupIds = groups.map(({ groupId }) => groupId);
+  const inFile = flags.fromFile === undefined ? null : await placesInFile(admin, flags.fromFile, groupIds);
+  await printInOrder(io, groupIds, (own, id) => reset(own, admin, id, flags, groupIds.length, inFile?.get(id)));
+}
+
 async function reset(
   io: CliIo,
   admin: Admin,
-  group: ShareGroupDescription,
+  groupId: string,
   flags: ShareFlags,
-  groupIds: readonly string[],
+  groupCount: number,
+  inFile: readonly NewPlace[] | undefined,
 ): Promise<void> {
-  requireOneReset(flags);
-  const { groupId, members, state } = group;
-  if (members.length > 0)
-    throw new CliFailure(
-      `Share group '${groupId}' is not empty: its state is ${state}`,
-      "stop the group's members first",
-    );
   const current = await admin.describeShareGroupOffsets(groupId);
   const started = current.filter(({ startOffset }) => startOffset >= 0);
   const starts = new Map(started.map(({ partition, startOffset, topic }) => [`${topic}-${partition}`, startOffset]));
-  const moved =
-    flags.fromFile === undefined
-      ? await planOffsets(admin, await scopeOf(admin, flags, current), aimOf(flags, starts))
-      : (await placesInFile(admin, flags.fromFile, groupIds)).get(groupId)!;
+  const moved = inFile ?? (await planOffsets(admin, await scopeOf(admin, flags, current), aimOf(flags, starts)));
   if (flags.execute === true) {
     const offsets = moved.map(({ offset, partition, topic }) => ({ topic, partition, startOffset: offset }));
     for (const { error } of await admin.alterShareGroupOffsets(groupId, offsets)) if (error !== null) throw error;
   }
   const rows = [...moved].sort(byPartition).map(({ offset, partition, topic }) => [groupId, topic, partition, offset]);
-  if (flags.export === true) return io.out(offsetLines(rows, groupIds.length));
+  if (flags.export === true) return io.out(offsetLines(rows, groupCount));
   const widthOf = (title: string): number => (title === "PARTITION" ? 10 : title === "NEW-OFFSET" ? 0 : 15);
   table(io, ["GROUP", "TOPIC", "PARTITION", "NEW-OFFSET"], rows, widthOf, growing);
 }

@@ -1,7 +1,9 @@
 // `kafka-streams-groups`: lists, describes, resets and deletes groups of Kafka Streams applications.
 
 import type { Admin, StreamsGroupDescription } from "@blumfeld/client";
+import { pipelinedCalls, sideBySide } from "@blumfeld/core/base";
 import { offsetCopiesTopic } from "@blumfeld/core/model";
+import { throwRefused } from "@blumfeld/operations/base/refused-items";
 import { offsetCopyWarnings } from "@blumfeld/operations/groups/offset-copies";
 import { byPartition, type Place } from "@blumfeld/operations/groups/offsets";
 import { planOffsets } from "@blumfeld/operations/groups/plan-offsets";
@@ -10,6 +12,7 @@ import { CliFailure } from "@blumfeld/terminal/failure";
 import type { CliIo } from "@blumfeld/terminal/io";
 import type { Command } from "commander";
 import { actionOf, type KafkaToolFlags, kafkaTool, padded, usageFailure } from "../base/kafka-tool.ts";
+import { printInOrder } from "../base/ordered-output.ts";
 import { withAdmin } from "./client-properties.ts";
 import {
   aimOf,
@@ -80,13 +83,13 @@ async function run(io: CliIo, flags: StreamsFlags): Promise<void> {
     if (action === "delete") return remove(io, admin, groups, flags);
     if (action === "delete-offsets") return deleteOffsets(io, admin, groups[0]!, flags);
     if (action === "reset-offsets") return reset(io, admin, groups, flags);
-    for (const group of groups) {
+    await printInOrder(io, groups, async (own, group) => {
       const isVerbose = flags.verbose === true;
-      if (flags.topology === true) io.out(await topologyText(admin, group));
-      else if (flags.members === true) describeMembers(io, group, isVerbose);
-      else if (flags.state !== undefined) await describeState(io, admin, group, isVerbose);
-      else await describeOffsets(io, admin, group, isVerbose);
-    }
+      if (flags.topology === true) own.out(await topologyText(admin, group));
+      else if (flags.members === true) describeMembers(own, group, isVerbose);
+      else if (flags.state !== undefined) await describeState(own, admin, group, isVerbose);
+      else await describeOffsets(own, admin, group, isVerbose);
+    });
   });
 }
 
@@ -141,14 +144,19 @@ async function reset(
   for (const group of groups) requireNobody(group, "Assignments can only be reset");
   const groupIds = groups.map(({ groupId }) => groupId);
   const inFile = flags.fromFile === undefined ? null : await placesInFile(admin, flags.fromFile, groupIds);
-  const planned: (readonly [StreamsGroupDescription, readonly NewPlace[]])[] = [];
-  for (const group of groups)
-    planned.push([group, inFile?.get(group.groupId) ?? (await newPlaces(admin, group, flags))]);
-  for (const [group, places] of flags.execute === true ? planned : []) {
-    for (const { error } of await admin.alterGroupOffsets(group.groupId, places)) if (error !== null) throw error;
-    const topics =
-      flags.deleteAllInternalTopics === true ? await allInternalTopics(admin, [group]) : flags.deleteInternalTopic;
-    if (topics.length > 0) for (const { error } of await admin.deleteTopics(topics)) if (error !== null) throw error;
+  const plan = async (group: StreamsGroupDescription) =>
+    [group, inFile?.get(group.groupId) ?? (await newPlaces(admin, group, flags))] as const;
+  const planned = await sideBySide(groups, plan, pipelinedCalls);
+  if (flags.execute === true) {
+    const internal = flags.deleteAllInternalTopics === true ? new Set(await allInternalTopics(admin, groups)) : null;
+    const carryOut = async ([group, places]: (typeof planned)[number]): Promise<void> => {
+      throwRefused(await admin.alterGroupOffsets(group.groupId, places));
+      // A group that was reset loses its state even if the reset of another one fails.
+      const own = [...internalTopics(group), offsetCopiesTopic(group.groupId)];
+      const topics = internal === null ? flags.deleteInternalTopic : own.filter((name) => internal.has(name));
+      if (topics.length > 0) throwRefused(await admin.deleteTopics(topics));
+    };
+    await sideBySide(planned, carryOut, pipelinedCalls);
   }
   const rows = planned.flatMap(([{ groupId }, places]) =>
     [...places].sort(byPartition).map(({ offset, partition, topic }) => [groupId, topic, partition, offset]),

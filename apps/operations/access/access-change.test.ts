@@ -2,11 +2,13 @@
 import { type Acl, type AclOperationName, aclOperations, aclResourceTypes } from "@blumfeld/client";
 import { serviceResources } from "@blumfeld/core/security";
 import { expect, test } from "vitest";
+import { aclsOf } from "../desired/access-changes.ts";
 import { exposureFindings } from "../doctor/exposure.ts";
 import {
   type AccessChange,
   accessAfter,
   accessIn,
+  applyAccessChanges,
   deletingTeam,
   granting,
   protecting,
@@ -277,4 +279,23 @@ test("setting a team again brings back its members' missing quotas, and no other
     [{ user: "eve", values: red.quotas }],
     [],
   ]);
+});
+
+test("changes that are made together leave an ACL as the last one wants it, and a refused one stops", async () => {
+  const [passed, dropped, denied, kept] = aclsOf("allow User:ana read,write,alter,describe topic:orders");
+  const error = new Error("refused");
+  const sent: unknown[] = [];
+  const send = async (acls: readonly unknown[]) =>
+    sent.push(acls) && acls.map((acl) => ({ error: acl === denied ? error : null }));
+  const changes = [
+    { created: [], deleted: [passed!, dropped!], quotas: [] },
+    { created: [passed!], deleted: [], quotas: [] },
+    { created: [denied!], deleted: [kept!], quotas: [] },
+  ];
+  expect(await applyAccessChanges({ createAcls: send, deleteAcls: send } as never, changes)).toEqual([
+    null,
+    null,
+    error,
+  ]);
+  expect(sent).toEqual([[passed, denied], [dropped]]);
 });

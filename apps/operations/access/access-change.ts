@@ -1,9 +1,9 @@
 // Turns a change of roles or teams into the ACLs and quotas that have to be created and deleted. Roles and teams may
 // need the same entry, so each change compares what all of them need before and after it.
 import { type Acl, type Admin, KafkaError } from "@blumfeld/client";
+import { groupBy } from "@blumfeld/core/base";
 import type { ServiceResource } from "@blumfeld/core/security";
 import { OperationFailure } from "../base/failure.ts";
-import { throwRefused } from "../base/refused-items.ts";
 import { refuse } from "./acl-text.ts";
 import { patternText, protectedResources, protectingEntries, protectionMarker } from "./protection.ts";
 import { entriesOf, type Grant, grantEntry, grantProblem, isSame, type Role, rolesIn } from "./role.ts";
@@ -31,6 +31,8 @@ export interface AccessChange {
 }
 
 const options = { timeoutMs: 15_000 };
+/** Kafka's controller refuses more than 10,000. */
+const aclsPerRequestMax = 5_000;
 
 export const accessIn = (acls: readonly Acl[], resources: readonly ServiceResource[]): ClusterAccess => ({
   ...rolesIn(acls),
@@ -229,11 +231,52 @@ export function accessAfter(access: ClusterAccess, change: AccessChange): Cluste
 }
 
 /** The entries come last, because they record the change: after a failure, the same command makes the rest. */
-export async function applyAccessChange(admin: Admin, { created, deleted, quotas }: AccessChange): Promise<void> {
-  const altered = quotas.map(({ user, values }) => ({ entity: { user }, values }));
-  if (altered.length > 0) throwRefused(await admin.alterQuotas(altered, options));
-  if (created.length > 0) throwRefused(await admin.createAcls(created, options));
-  if (deleted.length > 0) throwRefused(await admin.deleteAcls(deleted, options));
+export async function applyAccessChange(admin: Admin, change: AccessChange): Promise<void> {
+  const [refusal] = await applyAccessChanges(admin, [change]);
+  if (refusal) throw refusal;
+}
+
+/**
+ * Has the effect of making the changes one after another, with one request for the quotas, one for the new ACLs and one
+ * for the old ones. Returns the error of each change, or null. A refused change takes no part in the later requests.
+ */
+export async function applyAccessChanges(
+  admin: Admin,
+  changes: readonly AccessChange[],
+): Promise<(KafkaError | null)[]> {
+  const refusals = new Map<AccessChange, KafkaError>();
+  const open = () => changes.filter((change) => !refusals.has(change));
+  const noteRefusal = (error: KafkaError | null, isConcerned: (change: AccessChange) => boolean): void => {
+    if (error !== null) for (const change of open().filter(isConcerned)) refusals.set(change, error);
+  };
+  const altered = Array.from(
+    groupBy(
+      changes.flatMap(({ quotas }) => quotas),
+      ({ user }) => user,
+    ),
+    ([user, all]) => ({
+      entity: { user },
+      values: Object.fromEntries(all.flatMap(({ values }) => Object.entries(values))),
+    }),
+  );
+  for (const { entity, error } of altered.length === 0 ? [] : await admin.alterQuotas(altered, options))
+    noteRefusal(error, ({ quotas }) => quotas.some(({ user }) => user === entity.user));
+  for (const list of ["created", "deleted"] as const) {
+    // The last change that names an ACL decides whether it exists.
+    const acls = new Map<string, Acl>();
+    for (const change of open()) {
+      for (const acl of change[list === "created" ? "deleted" : "created"]) acls.delete(keyOf(acl));
+      for (const acl of change[list]) acls.set(keyOf(acl), acl);
+    }
+    const all = [...acls.values()];
+    for (let at = 0; at < all.length; at += aclsPerRequestMax) {
+      const some = all.slice(at, at + aclsPerRequestMax);
+      const results = await (list === "created" ? admin.createAcls(some, options) : admin.deleteAcls(some, options));
+      for (const [index, { error }] of results.entries())
+        noteRefusal(error, (change) => change[list].some((acl) => keyOf(acl) === keyOf(some[index]!)));
+    }
+  }
+  return changes.map((change) => refusals.get(change) ?? null);
 }
 
 /** Tells a person what a change keeps a grant away from. Null if there is nothing. */

@@ -1,11 +1,11 @@
 // Finds the ACLs, users and quotas that differ between the file with the desired state and the cluster.
-import type { Acl, Admin } from "@blumfeld/client";
+import type { Acl, Admin, ScramPassword } from "@blumfeld/client";
 import { newAcl, operationOf, patternOf, resourceText } from "../access/acl-text.ts";
 import { stored } from "../access/platform-access.ts";
 import { OperationFailure } from "../base/failure.ts";
-import { throwRefused } from "../base/refused-items.ts";
+import { inBatch, refusalsByName } from "./change-batches.ts";
 import type { Absent, DesiredQuota, DesiredUser } from "./desired-state.ts";
-import type { PlannedChange } from "./planned-change.ts";
+import type { Batch, PlannedChange, Refusal } from "./planned-change.ts";
 
 const iterationsDefault = 4096;
 
@@ -37,6 +37,13 @@ export function aclText(acl: Acl): string {
   return `${acl.permission} ${acl.principal} ${acl.operation} ${resourceText(acl)}${from}`;
 }
 
+const aclCreations: Batch<Acl> = {
+  make: async (admin, acls) => (await admin.createAcls(acls)).map(({ error }) => error),
+};
+const aclDeletions: Batch<Acl> = {
+  make: async (admin, acls) => (await admin.deleteAcls(acls)).map(({ error }) => error),
+};
+
 export async function aclChanges(
   admin: Admin,
   wanted: readonly string[],
@@ -46,17 +53,26 @@ export async function aclChanges(
   const there = new Set((await admin.describeAcls()).map(aclText));
   const created = wanted.flatMap((text) => aclsOf(text)).filter((acl) => !there.has(aclText(acl)));
   const deleted = absent.flatMap((text) => aclsOf(text, anyAcl)).filter((acl) => there.has(aclText(acl)));
+  const shown = (acl: Acl) => ({ kind: "acl", name: aclText(acl), details: [] });
+  // The deletions come last, because a new ACL may replace the one that permits this run.
   return [
-    ...created.map((acl): PlannedChange => {
-      const make = async (to: Admin): Promise<void> => throwRefused(await to.createAcls([acl]));
-      return { action: "create", kind: "acl", name: aclText(acl), details: [], make };
-    }),
-    ...deleted.map((acl): PlannedChange => {
-      const make = async (to: Admin): Promise<void> => throwRefused(await to.deleteAcls([acl]));
-      return { action: "delete", kind: "acl", name: aclText(acl), details: [], make };
-    }),
+    ...created.map((acl): PlannedChange => ({ action: "create", ...shown(acl), ...inBatch(aclCreations, acl) })),
+    ...deleted.map((acl): PlannedChange => ({ action: "delete", ...shown(acl), ...inBatch(aclDeletions, acl, 1) })),
   ];
 }
+
+const namesOf = (users: readonly { readonly name: string }[]): string[] => users.map(({ name }) => name);
+
+const userCreations: Batch<ScramPassword> = {
+  make: async (admin, users) => refusalsByName(namesOf(users), await admin.setUserPasswords(users)),
+};
+
+const userDeletions: Batch<{ readonly name: string; readonly mechanisms: readonly DesiredUser["mechanism"][] }> = {
+  async make(admin, users) {
+    const passwords = users.flatMap(({ mechanisms, name }) => mechanisms.map((mechanism) => ({ name, mechanism })));
+    return refusalsByName(namesOf(users), await admin.deleteUserPasswords(passwords));
+  },
+};
 
 /**
  * Finds the users that have to be created, changed or deleted. A cluster does not return passwords, so they cannot be compared. A user gets the password only
@@ -72,23 +88,15 @@ export async function userChanges(
   return [...wanted].flatMap(([name, user]): PlannedChange[] => {
     const has = there.get(name) ?? [];
     if (user === "absent") {
-      const make = async (to: Admin): Promise<void> =>
-        throwRefused(
-          await to.deleteUserPasswords(
-            has.map(({ mechanism }) => ({ name, mechanism: mechanism as DesiredUser["mechanism"] })),
-          ),
-        );
-      return has.length === 0 ? [] : [{ action: "delete", kind: "user", name, details: [], make }];
+      const sent = inBatch(userDeletions, { name, mechanisms: has.map(({ mechanism }) => mechanism) });
+      return has.length === 0 ? [] : [{ action: "delete", kind: "user", name, details: [], ...sent }];
     }
     const { mechanism, passwordVariable } = user;
     if (has.some((credential) => credential.mechanism === mechanism)) return [];
     const password = environment[passwordVariable];
-    const make = async (to: Admin): Promise<void> =>
-      throwRefused(
-        await to.setUserPasswords([{ name, mechanism, iterations: iterationsDefault, password: password! }]),
-      );
+    const sent = inBatch(userCreations, { name, mechanism, iterations: iterationsDefault, password: password! });
     const obstacle = password === undefined || password === "" ? { obstacle: `${passwordVariable} is not set` } : {};
-    return [{ action: "create", kind: "user", name, details: [mechanism], ...obstacle, make }];
+    return [{ action: "create", kind: "user", name, details: [mechanism], ...obstacle, ...sent }];
   });
 }
 
@@ -97,6 +105,20 @@ export const quotaName = (entity: DesiredQuota["entity"]): string =>
     .filter((kind) => entity[kind] !== undefined)
     .map((kind) => `${kind} ${entity[kind] ?? "(default)"}`)
     .join(", ");
+
+async function alterQuotas(admin: Admin, quotas: readonly DesiredQuota[], validateOnly: boolean): Promise<Refusal[]> {
+  const results = await admin.alterQuotas(quotas, { validateOnly });
+  return refusalsByName(
+    quotas.map(({ entity }) => quotaName(entity)),
+    results.map(({ entity, error }) => ({ name: quotaName(entity), error })),
+  );
+}
+
+const quotaBatch: Batch<DesiredQuota> = {
+  recordsOf: ({ values }) => Object.keys(values).length,
+  validate: (admin, quotas) => alterQuotas(admin, quotas, true),
+  make: (admin, quotas) => alterQuotas(admin, quotas, false),
+};
 
 export async function quotaChanges(admin: Admin, wanted: readonly DesiredQuota[]): Promise<PlannedChange[]> {
   if (wanted.length === 0) return [];
@@ -110,10 +132,7 @@ export async function quotaChanges(admin: Admin, wanted: readonly DesiredQuota[]
       const from = has[quota];
       return from === undefined ? `${quota}=${value}` : `${quota} ${from} → ${value ?? "none"}`;
     });
-    const send = async (to: Admin, validateOnly: boolean): Promise<void> =>
-      throwRefused(await to.alterQuotas([{ entity, values: Object.fromEntries(changed) }], { validateOnly }));
-    const validate = (to: Admin): Promise<void> => send(to, true);
-    const make = (to: Admin): Promise<void> => send(to, false);
-    return [{ action: there.has(name) ? "change" : "create", kind: "quota", name, details, make, validate }];
+    const sent = inBatch(quotaBatch, { entity, values: Object.fromEntries(changed) });
+    return [{ action: there.has(name) ? "change" : "create", kind: "quota", name, details, ...sent }];
   });
 }

@@ -2,6 +2,20 @@
 import type { Admin } from "@blumfeld/client";
 import type { Leftover } from "./leftovers.ts";
 
+export type Warn = (warning: string) => void;
+
+/** Null for an item that was accepted. */
+export type Refusal = Error | null;
+
+/** Makes many changes of one kind with few requests. The results are in the order of the items. */
+export interface Batch<Item> {
+  /** About how many records the controller writes for the item. Default: 1. */
+  recordsOf?(item: Item): number;
+  /** Asks whether the cluster would accept the items. Changes nothing. */
+  validate?(admin: Admin, items: readonly Item[]): Promise<readonly Refusal[]>;
+  make(admin: Admin, items: readonly Item[], warn: Warn): Promise<readonly Refusal[]>;
+}
+
 export interface PlannedChange {
   readonly action: "create" | "change" | "delete";
   /** The type of what changes, such as "topic" or "acl". */
@@ -23,9 +37,10 @@ export interface PlannedChange {
   readonly isUnchanged?: boolean;
   /** Set for what the file does not declare. It is only named. */
   readonly leftover?: Leftover;
-  /** Rejects if the cluster would refuse the change. Changes nothing. */
-  validate?(admin: Admin): Promise<void>;
-  make(admin: Admin, warn?: (warning: string) => void): Promise<void>;
+  /** Set by `inBatch`, for a change that can be made together with its neighbours. */
+  readonly batched?: { readonly batch: Batch<unknown>; readonly item: unknown; readonly stage: number };
+  /** Makes this change alone. */
+  make(admin: Admin, warn?: Warn): Promise<void>;
 }
 
 export const asUnchanged = (leftover: Leftover): PlannedChange => ({

@@ -1,8 +1,8 @@
 // Finds the settings of topics, brokers and groups that differ between the file with the desired state and the cluster.
 import type { Admin, ConfigEntry, ConfigResourceType, ConfigSource } from "@blumfeld/client";
-import { throwRefused } from "../base/refused-items.ts";
+import { inBatch, refusalsByName } from "./change-batches.ts";
 import type { Settings } from "./desired-state.ts";
-import type { PlannedChange } from "./planned-change.ts";
+import type { Batch, PlannedChange, Refusal } from "./planned-change.ts";
 
 /** For each type of resource: the sources of values that were set for the resource itself. A value from any other source is inherited. */
 const ownSources: Partial<Record<ConfigResourceType, readonly ConfigSource[]>> = {
@@ -53,20 +53,37 @@ export function differenceText({ from, name, to }: Difference): string {
   return to === null ? `${name} ${from} → the cluster's value` : `${name} ${from} → ${to}`;
 }
 
-export async function alter(
-  admin: Admin,
-  type: ConfigResourceType,
-  name: string,
-  changed: readonly Difference[],
-  validateOnly = false,
-): Promise<void> {
-  const changes = changed.map(({ name: setting, to }) =>
-    to === null
-      ? { name: setting, operation: "delete" as const }
-      : { name: setting, operation: "set" as const, value: to },
-  );
-  throwRefused(await admin.alterConfigs([{ type, name, changes }], { validateOnly }));
+export interface Alteration {
+  readonly type: ConfigResourceType;
+  readonly name: string;
+  readonly changed: readonly Difference[];
 }
+
+/** All alterations must be of one type. Those without a difference are not sent. */
+export async function alter(admin: Admin, items: readonly Alteration[], validateOnly: boolean): Promise<Refusal[]> {
+  const alterations = items
+    .filter(({ changed }) => changed.length > 0)
+    .map(({ changed, name, type }) => ({
+      type,
+      name,
+      changes: changed.map(({ name: setting, to }) =>
+        to === null
+          ? { name: setting, operation: "delete" as const }
+          : { name: setting, operation: "set" as const, value: to },
+      ),
+    }));
+  const results = alterations.length === 0 ? [] : await admin.alterConfigs(alterations, { validateOnly });
+  return refusalsByName(
+    items.map(({ name }) => name),
+    results,
+  );
+}
+
+const settingBatch: Batch<Alteration> = {
+  recordsOf: ({ changed }) => changed.length,
+  validate: (admin, items) => alter(admin, items, true),
+  make: (admin, items) => alter(admin, items, false),
+};
 
 /** Finds the settings of brokers or groups that have to change. Unlike topics, these resources are never created here. */
 export async function settingChanges(
@@ -82,8 +99,8 @@ export async function settingChanges(
     if (error !== null) throw error;
     const changed = differences(type, entries, wanted.get(name)!);
     if (changed.length === 0) return [];
-    const make = (to: Admin): Promise<void> => alter(to, type, resource, changed);
-    const validate = (to: Admin): Promise<void> => alter(to, type, resource, changed, true);
-    return [{ action: "change", kind: type, name, details: changed.map(differenceText), make, validate }];
+    // A broker judges its own settings together with those for all brokers, so brokers keep the order of the file.
+    const sent = inBatch(settingBatch, { type, name: resource, changed }, type === "broker" ? at : 0);
+    return [{ action: "change", kind: type, name, details: changed.map(differenceText), ...sent }];
   });
 }

@@ -1,10 +1,24 @@
 // Finds the teams that differ between the file with the desired state and the cluster.
 import type { Admin } from "@blumfeld/client";
-import { accessAfter, applyAccessChange, deletingTeam, readAccess, settingTeam } from "../access/access-change.ts";
+import {
+  type AccessChange,
+  accessAfter,
+  applyAccessChanges,
+  deletingTeam,
+  readAccess,
+  settingTeam,
+} from "../access/access-change.ts";
 import { emptyTeam, type Team } from "../access/team.ts";
 import { OperationFailure } from "../base/failure.ts";
+import { inBatch } from "./change-batches.ts";
 import type { Absent } from "./desired-state.ts";
-import type { PlannedChange } from "./planned-change.ts";
+import type { Batch, PlannedChange } from "./planned-change.ts";
+
+const teamBatch: Batch<AccessChange> = {
+  // The teams of a stage go into one batch, because a later one may need an ACL that an earlier one gives up.
+  recordsOf: () => 0,
+  make: applyAccessChanges,
+};
 
 export async function teamChanges(
   admin: Admin,
@@ -24,7 +38,7 @@ export async function teamChanges(
       if (change.created.length + change.deleted.length + change.quotas.length === 0) continue;
       const details = team === "absent" ? [] : differences(former ?? emptyTeam(name), team);
       if (action === "change" && details.length === 0) details.push(`${change.created.length} of its ACLs are missing`);
-      changes.push({ action, kind: "team", name, details, make: (to) => applyAccessChange(to, change) });
+      changes.push({ action, kind: "team", name, details, ...inBatch(teamBatch, change, team === "absent" ? 0 : 1) });
       access = accessAfter(access, change);
     } catch (error) {
       if (!(error instanceof OperationFailure)) throw error;

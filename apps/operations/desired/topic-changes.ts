@@ -1,13 +1,13 @@
 // Finds the topics that have to be created, deleted or changed so that the cluster is in the desired state.
 
-import { type Admin, KafkaError, type TopicDescription } from "@blumfeld/client";
+import type { Admin, NewTopic, TopicDescription } from "@blumfeld/client";
 import { counted } from "@blumfeld/core/base";
 import { followsSetting, projectSetting } from "@blumfeld/core/model";
-import { throwRefused } from "../base/refused-items.ts";
-import { addPartitions, growthWarnings } from "../partitions/growth.ts";
+import { growTopics, warningsOfGrowths } from "../partitions/growth.ts";
+import { inBatch, refusalsByName } from "./change-batches.ts";
 import type { Absent, DesiredTopic } from "./desired-state.ts";
-import type { PlannedChange } from "./planned-change.ts";
-import { alter, differences, differenceText } from "./setting-changes.ts";
+import type { Batch, PlannedChange } from "./planned-change.ts";
+import { type Alteration, alter, differences, differenceText } from "./setting-changes.ts";
 import { isPermitted } from "./validation.ts";
 
 /** A standby would undo the change, or have partitions that its source lacks. */
@@ -21,14 +21,19 @@ export async function topicChanges(
   project?: string,
 ): Promise<PlannedChange[]> {
   if (wanted.size === 0) return [];
-  const there = new Set((await admin.listTopics()).map(({ name }) => name));
-  const known = [...wanted.keys()].filter((name) => there.has(name));
-  const [topics, configs] = await Promise.all([
+  const counts = new Map((await admin.listTopics()).map(({ name, partitions }) => [name, partitions]));
+  const known = [...wanted.keys()].filter((name) => counts.has(name));
+  const growths = known.flatMap((name) => {
+    const topic = wanted.get(name)!;
+    const count = topic === "absent" ? 0 : (topic.partitions ?? 0);
+    return count > counts.get(name)! ? { name, count } : [];
+  });
+  const [topics, configs, dangers] = await Promise.all([
     known.length === 0 ? [] : admin.describeTopics(known),
     known.length === 0 ? [] : admin.describeConfigs(known.map((name) => ({ type: "topic" as const, name }))),
+    warningsOfGrowths(admin, growths),
   ]);
-  const grown = new Map<string, number>();
-  const changes = [...wanted].flatMap(([name, topic]): PlannedChange[] => {
+  return [...wanted].flatMap(([name, topic]): PlannedChange[] => {
     const at = known.indexOf(name);
     if (topic === "absent") return at < 0 ? [] : [deletion(topics[at]!)];
     if (at < 0) return [creation(name, topic, project)];
@@ -39,34 +44,82 @@ export async function topicChanges(
     const change = growth(described, topic);
     const details = [...change.details, ...changed.map(differenceText)];
     if (details.length === 0) return [];
-    const count = change.partitions;
-    if (count !== null) grown.set(name, count);
-    const validate = async (to: Admin): Promise<void> => {
-      if (count !== null) throwRefused(await to.createPartitions([{ name, count }], { validateOnly: true }));
-      if (changed.length > 0) await alter(to, "topic", name, changed, true);
-    };
-    const make: PlannedChange["make"] = async (to, warn) => {
-      if (count !== null) for (const warning of await addPartitions(to, name, count)) warn?.(warning);
-      if (changed.length > 0) await alter(to, "topic", name, changed);
-    };
+    const sent = inBatch(alterations, { type: "topic", name, changed, count: change.partitions }, afterDeletions);
+    const warnings = dangers.get(name);
     const follows = entries.find((entry) => entry.name === followsSetting)?.value;
     const obstacle = followedPattern.test(follows ?? "") ? followingObstacle : change.obstacle;
-    return [
-      { action: "change", kind: "topic", name, details, ...(obstacle === null ? {} : { obstacle }), make, validate },
-    ];
+    const more = { ...(obstacle !== null && { obstacle }), ...(warnings && { warnings }) };
+    return [{ action: "change", kind: "topic", name, details, ...more, ...sent }];
   });
-  for (const [at, change] of changes.entries()) {
-    const count = grown.get(change.name);
-    if (count !== undefined) changes[at] = { ...change, warnings: await growthWarnings(admin, change.name, count) };
-  }
-  return changes;
 }
 
+/** A deletion may make room for the other changes, or free a name that collides with a new one. */
+const afterDeletions = 1;
+/** Stands in for the broker's num.partitions when the size of a request is estimated. */
+const assumedPartitionCount = 20;
+
+const namesOf = (topics: readonly { readonly name: string }[]): string[] => topics.map(({ name }) => name);
+
+interface TopicAlteration extends Alteration {
+  /** The new total number of partitions. Null if no partitions are added. */
+  readonly count: number | null;
+}
+
+const growthsIn = (items: readonly TopicAlteration[]) =>
+  items.flatMap(({ count, name }) => (count === null ? [] : { name, count }));
+
+const alterations: Batch<TopicAlteration> = {
+  recordsOf: ({ changed, count }) => changed.length + (count ?? 0),
+  async validate(admin, items) {
+    const growths = growthsIn(items);
+    const [grown, altered] = await Promise.all([
+      growths.length === 0 ? [] : admin.createPartitions(growths, { validateOnly: true }),
+      alter(admin, items, true),
+    ]);
+    return refusalsByName(namesOf(items), grown).map((refusal, at) => refusal ?? altered[at]!);
+  },
+  async make(admin, items, warn) {
+    const [grown, altered] = await Promise.all([growTopics(admin, growthsIn(items)), alter(admin, items, false)]);
+    for (const warning of grown.flatMap(({ warnings }) => warnings)) warn(warning);
+    return refusalsByName(namesOf(items), grown).map((refusal, at) => refusal ?? altered[at]!);
+  },
+};
+
+const deletions: Batch<string> = {
+  make: async (admin, names) => refusalsByName(names, await admin.deleteTopics(names)),
+};
+
+interface Creation extends NewTopic {
+  readonly project: string | undefined;
+}
+
+const creations: Batch<Creation> = {
+  recordsOf: ({ configs = {}, partitions = assumedPartitionCount }) => 2 + partitions + Object.keys(configs).length,
+  validate: async (admin, topics) =>
+    refusalsByName(namesOf(topics), await admin.createTopics(topics, { validateOnly: true })),
+  async make(admin, topics) {
+    const labelled = topics.map(({ project, ...topic }) =>
+      project === undefined ? topic : { ...topic, configs: { ...topic.configs, [projectSetting]: project } },
+    );
+    const results = await admin.createTopics(labelled);
+    // Apache Kafka and earlier releases do not have the setting.
+    const invalid = new Set(namesOf(results.filter(({ error }) => error?.code === "INVALID_CONFIG")));
+    const repeated = invalid.size === 0 ? [] : await admin.createTopics(topics.filter(({ name }) => invalid.has(name)));
+    return refusalsByName(namesOf(topics), [...results.filter(({ name }) => !invalid.has(name)), ...repeated]);
+  },
+};
+
 function deletion({ authorizedOperations, name }: TopicDescription): PlannedChange {
-  const make = async (admin: Admin): Promise<void> => throwRefused(await admin.deleteTopics([name]));
   // Delete on the cluster suffices too, and brokers do not report that permission.
   const mayBeDenied = !isPermitted(authorizedOperations, "delete");
-  return { action: "delete", kind: "topic", name, details: ["with all its records"], make, mayBeDenied };
+  return {
+    action: "delete",
+    kind: "topic",
+    name,
+    details: ["with all its records"],
+    mayBeDenied,
+    ...inBatch(deletions, name),
+  };
 }
 
 function creation(
@@ -84,18 +137,8 @@ function creation(
     ...(replicationFactor === undefined ? [] : [counted(replicationFactor, "replica")]),
     ...set.map(([setting, value]) => `${setting}=${value}`),
   ];
-  const topic = { name, ...shape, configs: Object.fromEntries(set) };
-  const make = async (admin: Admin): Promise<void> => {
-    const label = project !== undefined && { [projectSetting]: project };
-    await admin.createTopic({ ...topic, configs: { ...topic.configs, ...label } }).catch((error: unknown) => {
-      // Apache Kafka and earlier releases do not have the setting.
-      if (error instanceof KafkaError && error.code === "INVALID_CONFIG") return admin.createTopic(topic);
-      throw error;
-    });
-  };
-  const validate = async (admin: Admin): Promise<void> =>
-    throwRefused(await admin.createTopics([topic], { validateOnly: true }));
-  return { action: "create", kind: "topic", name, details, make, validate };
+  const topic = { name, ...shape, configs: Object.fromEntries(set), project };
+  return { action: "create", kind: "topic", name, details, ...inBatch(creations, topic, afterDeletions) };
 }
 
 interface Growth {

@@ -1,5 +1,6 @@
 // Asks the cluster whether it would accept each planned change, so that a file is not applied halfway.
 import { type Admin, aclOperations, KafkaError } from "@blumfeld/client";
+import { stepsOf, validateStep } from "./change-batches.ts";
 import type { PlannedChange } from "./planned-change.ts";
 
 /** Kafka cannot validate changes of these kinds. They all need Alter on the cluster. */
@@ -10,7 +11,12 @@ const accessKinds: readonly string[] = ["acl", "team", "user"];
  * They all need the same permission, so nothing has changed yet if the user lacks it.
  */
 export async function validated(admin: Admin, changes: readonly PlannedChange[]): Promise<PlannedChange[]> {
-  const cluster = await admin.describeCluster({ includeAuthorizedOperations: true });
+  const asked = changes.filter(({ batched, obstacle }) => obstacle === undefined && batched?.batch.validate);
+  const [cluster, ...ofSteps] = await Promise.all([
+    admin.describeCluster({ includeAuthorizedOperations: true }),
+    ...stepsOf(asked).map((step) => validateStep(admin, step)),
+  ]);
+  const refusals = new Map(ofSteps.flatMap((ofStep) => [...ofStep]));
   const mayAlter = isPermitted(cluster.authorizedOperations, "alter");
   const results: PlannedChange[] = [];
   for (const change of changes) {
@@ -19,7 +25,7 @@ export async function validated(admin: Admin, changes: readonly PlannedChange[])
       change.obstacle ??
       (isForbidden
         ? "this needs an administrator, who has Alter on the cluster"
-        : await refusalOf(admin, change, results));
+        : obstacleOf(refusals.get(change), results));
     results.push(obstacle === null ? change : { ...change, obstacle });
   }
   return [...results.filter((one) => one.mayBeDenied), ...results.filter((one) => !one.mayBeDenied)];
@@ -30,18 +36,10 @@ export function isPermitted(operations: number | null, operation: "alter" | "del
   return ((operations ?? -1) & (1 << aclOperations[operation])) !== 0;
 }
 
-async function refusalOf(
-  admin: Admin,
-  change: PlannedChange,
-  earlier: readonly PlannedChange[],
-): Promise<string | null> {
-  try {
-    await change.validate?.(admin);
-    return null;
-  } catch (error) {
-    if (!(error instanceof KafkaError) || error.retriable) throw error;
-    return earlier.some((one) => mayResolve(one, error)) ? null : error.message;
-  }
+function obstacleOf(error: Error | undefined, earlier: readonly PlannedChange[]): string | null {
+  if (error === undefined) return null;
+  if (!(error instanceof KafkaError) || error.retriable) throw error;
+  return earlier.some((one) => mayResolve(one, error)) ? null : error.message;
 }
 
 /** The cluster judges each change by its present state, which an earlier change of the same file may alter. */

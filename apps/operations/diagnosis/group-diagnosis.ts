@@ -1,6 +1,6 @@
 // Watches groups for a while and gathers the facts for `causeOf`, for `blum group why`, the doctor and the console.
 import type { Admin, ListedGroup } from "@blumfeld/client";
-import { someOf } from "@blumfeld/core/base";
+import { sideBySide, someOf } from "@blumfeld/core/base";
 import { type Finding, ok, problem, warning } from "@blumfeld/core/base/findings";
 import { hintWord } from "@blumfeld/host/system";
 import { durationText } from "../base/duration-text.ts";
@@ -95,27 +95,16 @@ export async function diagnoseGroups(
   await waitForSample(options, look);
   const after = options.sampleMs === 0 ? before : await sample();
   const seconds = Math.max(1, performance.now() - startedMs) / 1000;
-  const times = new WaitingTimes(admin);
-  const diagnoses: GroupDiagnosis[] = [];
-  for (const { groupId, state, type } of groups) {
-    const [first, second] = [before, after].map((all) => all.find(({ group }) => group === groupId)) as [
-      GroupSample,
-      GroupSample,
-    ];
+  const waitingByGroup = await waitingIn(new WaitingTimes(admin), after, agesReadMax);
+  return sideBySide(groups.entries(), ([at, { groupId, state, type }]) => {
+    const [first, second] = [before[at]!, after[at]!];
     const error = first.error ?? second.error;
     if (error !== null) throw error;
     const old = new Map(first.positions.map((one) => [nameOf(one), one]));
     const earlier = (one: Position): Position => old.get(nameOf(one)) ?? one;
-    const waiting = await waitingIn(times, second.positions, agesReadMax);
-    diagnoses.push(
-      await judge(
-        admin,
-        { ...second, state, type, seconds, waiting, earlier, membership: memberships.get(groupId)! },
-        options,
-      ),
-    );
-  }
-  return diagnoses;
+    const watched = { ...second, state, type, seconds, earlier, waiting: waitingByGroup[at]! };
+    return judge(admin, { ...watched, membership: memberships.get(groupId)! }, options);
+  });
 }
 
 const isWatchedLate = ({ group, membership, type, waiting }: Watched): boolean =>

@@ -55,10 +55,10 @@ export function isLate(group: string, waiting: readonly Waiting[], isStreams = f
 export async function sampleGroups(
   admin: Admin,
   groups: readonly string[],
-  described: readonly GroupDescription[] = [],
+  described: readonly GroupDescription[] | Promise<readonly GroupDescription[]> = [],
 ): Promise<GroupSample[]> {
-  const membersOf = new Map(described.map(({ groupId, members }) => [groupId, members]));
-  const listed = await admin.listOffsetsOfGroups(groups, briefly);
+  const [descriptions, listed] = await Promise.all([described, admin.listOffsetsOfGroups(groups, briefly)]);
+  const membersOf = new Map(descriptions.map(({ groupId, members }) => [groupId, members]));
   const ofOldSinks = await oldSinkGroups(admin, listed);
   const found = listed.map(({ error, groupId, offsets }) => {
     const assigned = (membersOf.get(groupId) ?? []).flatMap(({ assignment }) => assignment);
@@ -97,14 +97,20 @@ export async function sampleGroups(
   });
 }
 
-/** The partitions in which records wait, the largest lag first. The next record is read in `readMax` of them. */
+/** For each group: the partitions in which records wait, the largest lag first. The next record is read in `readMax` of them. */
 export async function waitingIn(
   times: WaitingTimes,
-  positions: readonly Position[],
+  samples: readonly Pick<GroupSample, "positions">[],
   readMax: number,
-): Promise<Waiting[]> {
-  const behind = positions.filter((one) => lagOf(one) > 0).sort((one, other) => lagOf(other) - lagOf(one));
-  await times.read(behind.slice(0, readMax));
+): Promise<Waiting[][]> {
+  const lists = samples.map(({ positions }) =>
+    positions.filter((one) => lagOf(one) > 0).sort((one, other) => lagOf(other) - lagOf(one)),
+  );
+  await times.read(lists.flatMap((behind) => behind.slice(0, readMax)));
+  return lists.map((behind) => withAges(times, behind));
+}
+
+function withAges(times: WaitingTimes, behind: readonly Position[]): Waiting[] {
   const nowMs = Date.now();
   return behind.flatMap((position) => {
     const next = times.next(position);

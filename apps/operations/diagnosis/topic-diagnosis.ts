@@ -1,6 +1,6 @@
 // Samples a topic's partitions and their keys, for `blum topic hot`, the doctor and the console.
 import type { Admin } from "@blumfeld/client";
-import { mebibyte } from "@blumfeld/core/base";
+import { mebibyte, sideBySide } from "@blumfeld/core/base";
 import { type Finding, ok } from "@blumfeld/core/base/findings";
 import { OperationFailure } from "../base/failure.ts";
 import { type Place, partitionsOf } from "../groups/offsets.ts";
@@ -92,15 +92,15 @@ export interface TopicLoad {
 export async function readHeat(admin: Admin, load: TopicLoad, options: SampleOptions): Promise<Heat | null> {
   const { counts, ends, topic } = load;
   if (counts.length < 2) return null;
-  const samples: KeyCounts[] = [];
   // The hottest partition decides. Without one, several are compared, to find keys that are in two of them.
-  for (const partition of busiestFirst(counts).slice(0, hotPartitions(counts).length > 0 ? 1 : sampledPartitionsMax)) {
+  const sampled = busiestFirst(counts).slice(0, hotPartitions(counts).length > 0 ? 1 : sampledPartitionsMax);
+  const samples = await sideBySide(sampled, async (partition) => {
     options.signal?.throwIfAborted();
     const keys = new KeyCounts(partition, counts.length);
     if (counts[partition]! > 0)
       await countKeys(admin, { topic, partition }, ends[partition]!, counts[partition]!, keys);
-    samples.push(keys);
-  }
+    return keys;
+  });
   const heat = heatOf(counts, samples);
   return heat?.kind === "oneKey" && options.isMasked?.(topic) ? { ...heat, key: null } : heat;
 }

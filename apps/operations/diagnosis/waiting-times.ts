@@ -1,5 +1,6 @@
 // Reads the records that groups will read next, to learn since when they have been waiting. A record's time never changes, so each is read once.
 import type { Admin, LogBatch } from "@blumfeld/client";
+import { groupBy, sideBySide } from "@blumfeld/core/base";
 import type { Place } from "../groups/offsets.ts";
 
 export interface NextRecord {
@@ -26,6 +27,8 @@ const attempts = [
   { partitionsMax: 10, bytesMax: 262_144 },
 ] as const;
 const keptMax = 20_000;
+/** A broker returns the first batch of a response whatever its size, so the count of requests bounds the memory too. */
+const requestsUnderWayMax = 100;
 
 export class WaitingTimes {
   readonly #admin: Admin;
@@ -48,7 +51,7 @@ export class WaitingTimes {
   async read(places: readonly WaitingPlace[], signal?: AbortSignal): Promise<void> {
     const missing = places.filter((place) => this.next(place) === undefined);
     if (this.#known.size + missing.length > keptMax) this.#known = new Map();
-    const open = new Map(missing.map((place) => [`${place.topic}-${place.partition}`, place]));
+    const open = new Map(missing.map((place) => [`${place.topic}-${place.partition}@${place.offset}`, place]));
     for (const attempt of attempts)
       await this.#ask(
         [...open.values()].filter((place) => this.next(place) === undefined),
@@ -62,8 +65,7 @@ export class WaitingTimes {
     { bytesMax, partitionsMax }: (typeof attempts)[number],
     signal: AbortSignal | undefined,
   ): Promise<void> {
-    for (let rest = places; rest.length > 0; rest = rest.slice(partitionsMax)) {
-      const some = rest.slice(0, partitionsMax);
+    const ask = async (some: readonly WaitingPlace[]): Promise<void> => {
       const parts = await this.#admin.readLogs(
         some.map(({ offset, partition, topic }) => ({ topic, partition, offset, bytesMax })),
         { signal, timeoutMs: 5_000 },
@@ -75,8 +77,24 @@ export class WaitingTimes {
         if (found !== null) this.#known.set(`${topic}-${partition}@${offset}`, found);
         else if (nextOffset >= end) this.#known.set(`${topic}-${partition}@${offset}-${end}`, null);
       }
-    }
+    };
+    const bounds = {
+      bytesOf: (some: readonly WaitingPlace[]) => some.length * bytesMax,
+      countMax: requestsUnderWayMax,
+    };
+    await sideBySide(requestsOf(places, partitionsMax), ask, bounds);
   }
+}
+
+/** A request can name a partition only once, but groups may wait at different offsets of it. */
+function* requestsOf(places: readonly WaitingPlace[], partitionsMax: number): Generator<readonly WaitingPlace[]> {
+  const counts = new Map<string, number>();
+  const rounds = groupBy(places, ({ partition, topic }) => {
+    const name = `${topic}-${partition}`;
+    return counts.set(name, (counts.get(name) ?? 0) + 1).get(name);
+  });
+  for (const round of rounds.values())
+    for (let at = 0; at < round.length; at += partitionsMax) yield round.slice(at, at + partitionsMax);
 }
 
 /** The first record that a consumer of committed records would get from this offset on: no transaction's marker, and no record of an aborted transaction. */

@@ -28,8 +28,8 @@ import { checkGroups, checkHotTopics } from "./traffic.ts";
 export interface CheckOptions extends SampleOptions {
   /** Whether the brokers list their bucket now. Not for checks that repeat, because the store charges for it. */
   readonly auditsBucket?: boolean;
-  /** Topics that running services have named as their own, besides those with default names. */
-  readonly serviceTopics?: readonly string[];
+  /** Gives the topics that running services have named as their own, besides those with default names. */
+  readonly serviceTopics?: () => Promise<readonly string[]>;
 }
 
 /** `bootstrap`: the address that was used to reach the cluster. */
@@ -77,7 +77,7 @@ export async function checkCluster(
       Array.isArray(seen) ? [] : guarded("dead letters", () => checkDeadLetters(admin, seen.led, systemClock.wallMs())),
     ),
     partitions.then((seen) => (Array.isArray(seen) ? [] : checkDelayedTopics(admin, seen.delayed ?? []))),
-    guarded("protection", () => checkExposure(admin, options.serviceTopics)),
+    guarded("protection", async () => checkExposure(admin, await options.serviceTopics?.())),
     guarded("standbys and backups", () => checkCopies(admin)),
     guarded("share groups", async () => checkShareLosses(admin, await logDirs)),
     guarded("SQL jobs", () => checkSqlJobs(admin)),

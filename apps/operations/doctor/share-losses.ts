@@ -1,6 +1,6 @@
 // Finds the share groups that have lost messages without processing them. The protocol does not tell the members.
 import type { Admin } from "@blumfeld/client";
-import { groupBy, someOf, sum } from "@blumfeld/core/base";
+import { groupBy, pipelinedCalls, sideBySide, someOf, sum } from "@blumfeld/core/base";
 import { type Finding, warning } from "@blumfeld/core/base/findings";
 import { ApiKey } from "@blumfeld/core/protocol";
 import { isShareGroup } from "../diagnosis/group-diagnosis.ts";
@@ -16,8 +16,10 @@ export async function checkShareLosses(admin: Admin, states: readonly LogDirStat
     ({ groupId }) => groupId,
   );
   const findings: Finding[] = [];
-  for (const { groupId } of (await admin.listGroups(briefly)).filter(isShareGroup)) {
-    const losses = [...(passed.get(groupId) ?? []), ...(await lossesInOffsets(admin, groupId))];
+  const groupIds = (await admin.listGroups(briefly)).filter(isShareGroup).map(({ groupId }) => groupId);
+  const inOffsets = await sideBySide(groupIds, (groupId) => lossesInOffsets(admin, groupId), pipelinedCalls);
+  for (const [at, groupId] of groupIds.entries()) {
+    const losses = [...(passed.get(groupId) ?? []), ...inOffsets[at]!];
     if (losses.length === 0) continue;
     const byPartition = groupBy(losses, ({ partition }) => partition);
     const count = sum([...byPartition.values()], (same) => Math.max(...same.map(({ lostCount }) => Number(lostCount))));

@@ -1,6 +1,6 @@
 // Picks the topics and groups of a cluster that are worth a diagnosis, within bounds, and returns their findings.
 import type { Admin, ListedGroup } from "@blumfeld/client";
-import { mebibyte, someOf } from "@blumfeld/core/base";
+import { mebibyte, sideBySide, someOf } from "@blumfeld/core/base";
 import { type Finding, ok, warning } from "@blumfeld/core/base/findings";
 import { consumerOffsetsTopic } from "@blumfeld/core/model";
 import { diagnoseGroups, isShareGroup } from "../diagnosis/group-diagnosis.ts";
@@ -18,7 +18,7 @@ const hotRecordsMin = 5_000;
 const hotBytesMin = 4 * mebibyte;
 const topicsDiagnosedMax = 10;
 const groupsMax = 1_000;
-const groupsAtOnceMax = 100;
+const groupsAtOnceMax = 500;
 const groupsDiagnosedMax = 20;
 /** A group without members is looked at from this lag on, however young the records are. */
 const unattendedRecordsMin = 1_000;
@@ -33,8 +33,10 @@ export async function checkHotTopics(admin: Admin, seen: SeenPartitions, options
   const lists = topics.map(({ partitions: length, topic }) =>
     Array.from({ length }, (_, partition) => ({ topic, partition })),
   );
-  const firsts = await offsetsByName(admin, lists.flat(), "earliest");
-  const lasts = await offsetsByName(admin, lists.flat(), "latest");
+  const [firsts, lasts] = await Promise.all([
+    offsetsByName(admin, lists.flat(), "earliest"),
+    offsetsByName(admin, lists.flat(), "latest"),
+  ]);
   const known = lists.filter((places) => places.every((one) => firsts.has(nameOf(one)) && lasts.has(nameOf(one))));
   const hot = known
     .map((places) => {
@@ -44,13 +46,15 @@ export async function checkHotTopics(admin: Admin, seen: SeenPartitions, options
     })
     .filter(({ most }) => most >= hotRecordsMin)
     .sort((one, other) => other.most - one.most);
-  const findings: Finding[] = [];
-  for (const load of hot.slice(0, topicsDiagnosedMax))
-    findings.push(heatFinding(load.topic, (await readHeat(admin, load, options))!));
   const extents = known.map((places) =>
     places.map((one) => ({ ...one, first: firsts.get(nameOf(one))!, end: lasts.get(nameOf(one))! })),
   );
-  const large = await hotByBytes(admin, extents);
+  const [findings, large] = await Promise.all([
+    sideBySide(hot.slice(0, topicsDiagnosedMax), async (load) =>
+      heatFinding(load.topic, (await readHeat(admin, load, options))!),
+    ),
+    hotByBytes(admin, extents),
+  ]);
   findings.push(...large.slice(0, topicsDiagnosedMax).map(({ heat, topic }) => heatFinding(topic, heat)));
   const more = [
     ...new Set([...hot.slice(topicsDiagnosedMax), ...large.slice(topicsDiagnosedMax)].map(({ topic }) => topic)),
@@ -81,9 +85,11 @@ async function hotByBytes(admin: Admin, topics: readonly Extent[][]): Promise<{ 
 /** Waits for a second sample only if a group seems to be behind. */
 export async function checkGroups(admin: Admin, options: SampleOptions): Promise<Finding[]> {
   const check = "groups";
-  const all = (await admin.listGroups(briefly)).filter(
-    (one) => !isShareGroup(one) && !one.groupId.startsWith(undoGroupPrefix),
-  );
+  const [groups, [offsets]] = await Promise.all([
+    admin.listGroups(briefly),
+    admin.describeTopics([consumerOffsetsTopic], briefly),
+  ]);
+  const all = groups.filter((one) => !isShareGroup(one) && !one.groupId.startsWith(undoGroupPrefix));
   const listed = new Map(all.slice(0, groupsMax).map((one) => [one.groupId, one]));
   const names = [...listed.keys()];
   let left = all.length - names.length;
@@ -92,13 +98,18 @@ export async function checkGroups(admin: Admin, options: SampleOptions): Promise
   for (let at = 0; at < names.length; at += groupsAtOnceMax) {
     const some = names.slice(at, at + groupsAtOnceMax);
     const attended = some.filter((name) => listed.get(name)?.state !== "Empty");
-    const described = attended.length === 0 ? [] : await admin.describeGroups(attended, briefly);
-    for (const sample of await sampleGroups(admin, some, described)) {
+    const samples = await sampleGroups(
+      admin,
+      some,
+      attended.length === 0 ? [] : admin.describeGroups(attended, briefly),
+    );
+    const waitingBySample = await waitingIn(times, samples, partitionsAgedMax);
+    for (const [index, sample] of samples.entries()) {
       const lag = totalLagOf(sample.positions);
       const isOutOfRange = sample.positions.some((one) => one.lost > 0 || isBeyondEnd(one));
       if (lag === 0 && !isOutOfRange && (sample.error !== null || sample.unknown.length > 0)) left++;
       const group = listed.get(sample.group)!;
-      const waiting = await waitingIn(times, sample.positions, partitionsAgedMax);
+      const waiting = waitingBySample[index]!;
       const isUnattended = group.state === "Empty" && totalLagOf(waiting) >= unattendedRecordsMin;
       if (isOutOfRange || isUnattended || isLate(sample.group, waiting)) behind.push({ group, lag, isOutOfRange });
     }
@@ -111,7 +122,6 @@ export async function checkGroups(admin: Admin, options: SampleOptions): Promise
   const findings = diagnoses.flatMap((one) => one.findings).filter(({ level }) => level !== "ok");
   if (more.length > 0) findings.push(warning(check, `also behind: ${someOf(more)}`, "`blum group why GROUP` says why"));
   // No broker lists the groups of a partition without a leader.
-  const [offsets] = await admin.describeTopics([consumerOffsetsTopic], briefly);
   const leaderless = offsets!.partitions.filter(({ leader }) => leader < 0);
   if (leaderless.length > 0) {
     const names = someOf(leaderless.map(({ partition }) => `${consumerOffsetsTopic}-${partition}`));

@@ -1,6 +1,6 @@
 import { Consumer, type Message } from "@blumfeld/client";
 import { expect, test } from "vitest";
-import { addPartitions, growthWarnings } from "./growth.ts";
+import { addPartitions, growTopics, growthWarnings } from "./growth.ts";
 import { expectRounds, keys, startOrders } from "./test-support/orders.ts";
 
 test("the plan names groups, joins, state and compacted keys", async () => {
@@ -47,6 +47,26 @@ test("stopped and running groups get offsets in the new partitions", async () =>
   expect(await added("own-metadata")).toMatchObject({ offset: 0, metadata: "" });
   expect(await added("partial")).toMatchObject({ offset: -1 });
   await expect(addPartitions(admin, "orders", 1)).rejects.toMatchObject({ code: "INVALID_PARTITIONS" });
+});
+
+test("a running group gets its offsets in all topics that grow together, although one topic is refused", async () => {
+  const { admin, client } = await startOrders(1);
+  await admin.createTopic({ name: "payments", partitions: 1 });
+  await using member = new Consumer({ ...client, groupId: "running", groupProtocol: "classic", fetchWaitMsMax: 10 });
+  const names = ["orders", "payments"];
+  member.subscribe(names);
+  while (member.assignment().length < 2) await member.poll(10);
+  const made = { error: null, warnings: [] };
+  const grown = await growTopics(
+    admin,
+    ["missing", ...names].map((name) => ({ name, count: 2 })),
+  );
+  expect(grown).toMatchObject([{ error: { code: "UNKNOWN_TOPIC_OR_PARTITION" } }, made, made]);
+  const added = names.map((topic) => ({ topic, partition: 1 }));
+  expect(await admin.listGroupOffsets("running", added, { requireStable: true })).toMatchObject([
+    { offset: 0 },
+    { offset: 0 },
+  ]);
 });
 
 test.each([true, false])("a group that begins after two growths keeps the order; autoCommit %s", async (autoCommit) => {

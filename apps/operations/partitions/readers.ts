@@ -1,5 +1,12 @@
 // Finds the groups that read a topic.
-import { type Admin, type GroupOffset, type ListedGroup, listReadingGroups } from "@blumfeld/client";
+import {
+  type Admin,
+  type GroupOffset,
+  type ListedGroup,
+  type ListedTopic,
+  listReadingGroups,
+  type ReadingGroup,
+} from "@blumfeld/client";
 import { offsetCopiesTopic, redeliveryTopic } from "@blumfeld/core/model";
 import { hasInternalName } from "../streams/internal-topics.ts";
 import type { SizedTopic } from "./topic-offsets.ts";
@@ -24,7 +31,16 @@ function isStateOf(groupId: string, topic: string, groups: readonly ListedGroup[
 
 /** Brokers list only the groups that the user may describe. */
 export async function readersOf(admin: Admin, topic: string): Promise<Reader[]> {
+  return (await lookUpReaders(admin))(topic);
+}
+
+/** Asks the brokers once, and returns a function that gives the readers of any topic. */
+export async function lookUpReaders(admin: Admin): Promise<(topic: string) => Reader[]> {
   const [groups, topics] = await Promise.all([listReadingGroups(admin), admin.listTopics()]);
+  return (topic) => readersAmong(groups, topics, topic);
+}
+
+function readersAmong(groups: readonly ReadingGroup[], topics: readonly ListedTopic[], topic: string): Reader[] {
   return groups
     .filter((group) => group.topics.has(topic))
     .map(({ groupId, hasMembers, offsets, protocolType, topics: read, type }): Reader => {

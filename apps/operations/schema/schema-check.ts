@@ -1,5 +1,7 @@
 // Says whether the registry would take a schema, without registering it. The verdict is the registry's. A comparison
 // here adds what would be compatible, and decides alone only if the registry cannot be asked about the schema.
+
+import { readAhead } from "@blumfeld/core/base";
 import { type NewSchema, RegistryCallError, type RegistryClient, type SchemaVersion } from "@blumfeld/registry/client";
 import {
   type Incompatibility,
@@ -27,6 +29,9 @@ export interface CheckedSchema {
   readonly warnings: readonly string[];
 }
 
+/** Many subjects may be checked side by side, and each call takes a connection. */
+const versionsAheadMax = 8;
+
 /** `unregistered`: everything that the schema uses, if the registry does not have all of that yet. */
 export async function checkSchema(
   registry: RegistryClient,
@@ -34,11 +39,14 @@ export async function checkSchema(
   file: NewSchema,
   unregistered: readonly ResolvedReference[] | null = null,
 ): Promise<CheckedSchema> {
-  const { level, policy } = await registry.compatibility(subject);
+  const [{ level, policy }, known, ownMode] = await Promise.all([
+    registry.compatibility(subject),
+    unregistered === null ? unless([404, 422], registry.lookUp(subject, file)) : null,
+    unless([403, 404], registry.mode(subject)),
+  ]);
   const taken: CheckedSchema = { subject, level, version: null, refusedBy: null, differences: [], warnings: [] };
-  const known = unregistered === null ? await unless([404, 422], registry.lookUp(subject, file)) : null;
   const version = (known as SchemaVersion | null)?.version ?? null;
-  const mode = (await unless([403, 404], registry.mode(subject))) ?? "READWRITE";
+  const mode = ownMode ?? "READWRITE";
   if (mode !== "READWRITE")
     return {
       ...taken,
@@ -55,8 +63,9 @@ export async function checkSchema(
   const named = Number(reasons?.join().match(/\{oldSchemaVersion: (\d+)\}/)?.[1] ?? 0);
   const versions = named > 0 ? [named] : [...(await registry.versions(subject))].sort((a, b) => b - a);
   const warnings = new Set<string>();
-  for (const number of level.endsWith("_TRANSITIVE") ? versions : versions.slice(0, 1)) {
-    const stored = await registry.version(subject, number);
+  const compared = level.endsWith("_TRANSITIVE") ? versions : versions.slice(0, 1);
+  const read = async (number: number) => ({ number, stored: await registry.version(subject, number) });
+  for await (const { number, stored } of readAhead(compared, read, { countMax: versionsAheadMax })) {
     const old = stored.type === schema.type ? await parsed(registry, stored) : null;
     const isCompared = !isTaken && level !== "NONE";
     const differences = !isCompared

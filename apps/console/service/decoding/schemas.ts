@@ -1,5 +1,6 @@
 // The schemas that records name, read from the Schema Registry. Each is requested once; after that, records are decoded without waiting.
 
+import { readAhead } from "@blumfeld/core/base";
 import { type RegistryClient, refuseRules } from "@blumfeld/registry/client";
 import { headerName, readFrame, readIndexes } from "@blumfeld/registry/framing";
 import type { AvroSchema, ProtobufSchema, Schema } from "@blumfeld/schemas";
@@ -128,8 +129,8 @@ export class Schemas {
         if (latest.id === id) return { name: `${subject} v${latest.version}`, subject, version: latest.version };
         const { text } = await this.#client.schema(id, usual);
         const versions = await this.#client.versions(subject);
-        for (const version of [...versions].reverse().slice(0, 20)) {
-          const one = await this.#client.version(subject, version);
+        const read = async (version: number) => ({ version, one: await this.#client.version(subject, version) });
+        for await (const { one, version } of readAhead([...versions].reverse().slice(0, 20), read)) {
           if (one.id === id || one.text === text) return { name: `${subject} v${version}`, subject, version };
         }
         return { name: subject, subject, version: null };

@@ -1,7 +1,7 @@
 // The connectors of a Connect cluster as users of topics, and the worker itself with its three topics.
 
 import { ConnectCallError, type ConnectClient, pathOf, waitReasonOf } from "@blumfeld/connect/client";
-import { commaList } from "@blumfeld/core/base";
+import { commaList, sideBySide } from "@blumfeld/core/base";
 import type { Lag } from "../../contract/index.ts";
 import { shownNotices } from "../base/notices.ts";
 import { connectorRowOf, type Expanded, groupOf } from "../connectors/connector-pages.ts";
@@ -11,8 +11,6 @@ import { faultOf, matching, type OuterSystem, type Told, type User, unique, user
 
 type Config = Readonly<Record<string, string>>;
 
-/** Apache Kafka's worker tells the topics of one connector at a time. So many are asked for at once. */
-const callsAtOnceMax = 8;
 const workerCommitMs = 60_000;
 
 export async function connectorUsers(connect: ConnectClient, topics: readonly string[]): Promise<Told> {
@@ -23,14 +21,11 @@ export async function connectorUsers(connect: ConnectClient, topics: readonly st
   const entries = Object.entries(all).sort(([one], [other]) => (one < other ? -1 : 1));
   const hasCdc = entries.some(([, { info }]) => info?.config["topic.prefix"] !== undefined);
   const lags = hasCdc ? await cdcLags(connect) : new Map<string, Lag>();
-  const users: User[] = [];
-  for (let at = 0; at < entries.length; at += callsAtOnceMax) {
-    const some = entries.slice(at, at + callsAtOnceMax).map(async ([name, expanded]) => {
-      const active = expanded.topics ?? (await activeTopics(connect, name));
-      return { ...connectorUser(name, expanded, active, topics), lag: lags.get(name) ?? null };
-    });
-    users.push(...(await Promise.all(some)));
-  }
+  const users = await sideBySide(entries, async ([name, expanded]): Promise<User> => {
+    // Apache Kafka's worker tells the topics of one connector at a time.
+    const active = expanded.topics ?? (await activeTopics(connect, name));
+    return { ...connectorUser(name, expanded, active, topics), lag: lags.get(name) ?? null };
+  });
   return { users: [...users, { ...connectService, keeps: worker?.topics ?? [] }], isWhole: true };
 }
 

@@ -1,5 +1,6 @@
 // The topics in which the platform's services store their state. Their usual names are known without asking the services.
 import { aclOperations } from "@blumfeld/client";
+import { readAhead } from "@blumfeld/core/base";
 import type { ClusterView } from "../watch/cluster-view.ts";
 import type { KnownTopic } from "../watch/topic-table.ts";
 import { type Told, type User, userOf } from "./user.ts";
@@ -44,9 +45,13 @@ export async function registryUsers({ admin, topics }: ClusterView): Promise<Tol
     .slice(0, candidatesMax)
     .map((topic) => ({ topic, partition: 0, offset: topics.offsets?.firstOf(topic, 0) ?? 0, bytesMax: 1 }));
   const keeps: string[] = [];
-  for (const place of places) {
-    const [part] = await admin.readLogs([place], { timeoutMs: 5_000 });
-    const cursor = part!.batches[0]?.cursor();
+  // A broker returns a batch above `bytesMax` only for the first partition of a request.
+  const read = async (place: (typeof places)[number]) => ({
+    place,
+    parts: await admin.readLogs([place], { timeoutMs: 5_000 }),
+  });
+  for await (const { parts, place } of readAhead(places, read)) {
+    const cursor = parts[0]!.batches[0]?.cursor();
     if (cursor?.next() && /^\{.*"keytype":"/.test(cursor.key?.toString("utf8", 0, 512) ?? "")) keeps.push(place.topic);
   }
   return { users: [{ ...registry, keeps }], isWhole: true };
