@@ -1,6 +1,7 @@
 // A task of the MirrorCheckpointConnector. It writes checkpoints for its consumer groups, and sets the groups' offsets at the target if the user wants that.
-import type { Admin, Consumer } from "@blumfeld/client";
+import type { Admin, Consumer, GroupDescription } from "@blumfeld/client";
 import { type SourceRecord, type SourceTask, type SourceTaskContext, schemaOf } from "@blumfeld/connect";
+import { pipelinedCalls, sideBySide } from "@blumfeld/core/base";
 import { housekeepingInterval } from "@blumfeld/core/settings";
 import { systemTimers } from "@blumfeld/host/process";
 import { Change } from "../base/change.ts";
@@ -123,13 +124,7 @@ export class MirrorCheckpointTask implements SourceTask {
     if (!this.#hasLoaded) this.#hasLoaded = await this.#checkpointReader.readNews(signal);
     // The groups' offsets are read before the offset syncs, so that the syncs are at least as new as the offsets.
     const found: Checkpoint[] = [];
-    const offsets = new Map(
-      await Promise.all(
-        this.#groups.map(
-          async (group) => [group, await mirroredOffsets(this.#source, this.#choice, group, { signal })] as const,
-        ),
-      ),
-    );
+    const offsets = await mirroredOffsets(this.#source, this.#choice, this.#groups, { signal });
     await this.#syncReader.readNews(signal);
     for (const [group, ofGroup] of offsets)
       for (const { metadata, offset, partition, topic } of ofGroup) {
@@ -148,19 +143,20 @@ export class MirrorCheckpointTask implements SourceTask {
   async #commitOffsets(): Promise<void> {
     const { signal } = this.#jobs;
     const { logger } = this.#context;
-    for (const { error, groupId, state } of await this.#target.describeGroups(this.#groups, { signal })) {
+    const commit = async ({ error, groupId, state }: GroupDescription): Promise<void> => {
       const isMissing = error?.code === "GROUP_ID_NOT_FOUND" || state === "Dead";
       if (!isMissing && error !== null) throw error;
-      if (!isMissing && state !== "Empty") continue;
+      if (!isMissing && state !== "Empty") return;
       const committed = await this.#target.listGroupOffsets(groupId, null, { signal });
       const offsets = offsetsToCommit(this.#checkpoints.of(groupId), committed);
-      if (offsets.length === 0) continue;
+      if (offsets.length === 0) return;
       for (const { error: refusal, partition, topic } of await this.#target.alterGroupOffsets(groupId, offsets, {
         signal,
       }))
         if (refusal !== null)
           logger.warn({ groupId, topic, partition, error: refusal.message }, "a group's offset was not set");
-    }
+    };
+    await sideBySide(await this.#target.describeGroups(this.#groups, { signal }), commit, pipelinedCalls);
   }
 
   #recordOf(checkpoint: Checkpoint): SourceRecord {

@@ -1,5 +1,6 @@
 // Finds the consumer groups of the source cluster whose offsets are mirrored.
-import type { Admin, CallOptions, GroupOffset } from "@blumfeld/client";
+import type { Admin, CallOptions, GroupOffset, OffsetsOfGroup } from "@blumfeld/client";
+import { pipelinedCalls, sideBySide } from "@blumfeld/core/base";
 import { isMirrored, type TopicChoice } from "./chosen-topics.ts";
 import type { NameFilter } from "./name-filter.ts";
 
@@ -10,18 +11,24 @@ export async function mirroredGroups(admin: Admin, choice: TopicChoice, isWanted
   const ids = listed
     .filter(({ groupId, protocolType }) => isWanted(groupId) && (protocolType === "consumer" || protocolType === ""))
     .map(({ groupId }) => groupId);
-  const found: string[] = [];
-  for (const groupId of ids) if ((await mirroredOffsets(admin, choice, groupId)).length > 0) found.push(groupId);
-  return found;
+  const offsets = await mirroredOffsets(admin, choice, ids);
+  return ids.filter((groupId) => offsets.get(groupId)!.length > 0);
 }
 
-/** The offsets that the group has committed for mirrored topics. */
+/** The offsets that each group has committed for mirrored topics. */
 export async function mirroredOffsets(
   admin: Admin,
   choice: TopicChoice,
-  groupId: string,
+  groupIds: readonly string[],
   options: CallOptions = {},
-): Promise<GroupOffset[]> {
-  const offsets = await admin.listGroupOffsets(groupId, null, options);
-  return offsets.filter(({ error, offset, topic }) => error === null && offset >= 0 && isMirrored(choice, topic));
+): Promise<Map<string, GroupOffset[]>> {
+  const isWanted = ({ error, offset, topic }: GroupOffset): boolean =>
+    error === null && offset >= 0 && isMirrored(choice, topic);
+  const ofGroup = async ({ error, groupId, offsets }: OffsetsOfGroup) => {
+    // The call for one group waits for a coordinator that is loading, and throws any other error.
+    const all = error === null ? offsets : await admin.listGroupOffsets(groupId, null, options);
+    return [groupId, all.filter(isWanted)] as const;
+  };
+  const listed = groupIds.length === 0 ? [] : await admin.listOffsetsOfGroups(groupIds, options);
+  return new Map(await sideBySide(listed, ofGroup, pipelinedCalls));
 }

@@ -1,6 +1,6 @@
 // Plans the import of a ksqlDB service: the commands that recreate its streams, tables and queries in Blumfeld, and
 // how each query continues.
-import { assert } from "@blumfeld/core/base";
+import { assert, sideBySide } from "@blumfeld/core/base";
 import { schemaText } from "../base/columns.ts";
 import { errorText, SqlError } from "../base/errors.ts";
 import { type Properties, querySettings, querySettingsOf } from "../base/query-settings.ts";
@@ -47,9 +47,9 @@ export async function planImport(context: ImportContext): Promise<ImportPlan> {
   const all = await cluster.commands(existingCommandTopic(context));
   const active = activeCommandsOf(all, context.skipped);
   checkQueries(active.commands, context);
-  const activeGroups: string[] = [];
-  for (const group of new Set(all.flatMap(({ query }) => (query === null ? [] : oldGroupOf(serviceId, query)))))
-    if ((await cluster.memberCount(group)) > 0) activeGroups.push(group);
+  const groups = [...new Set(all.flatMap(({ query }) => (query === null ? [] : oldGroupOf(serviceId, query))))];
+  const memberCounts = await sideBySide(groups, (group) => cluster.memberCount(group));
+  const activeGroups = groups.filter((_, at) => memberCounts[at]! > 0);
   const oldIds = all.flatMap(({ query }) => query?.queryId ?? []);
   const numbers = new QueryNumbers(serviceId, cluster, context.catalog, oldIds);
   const { changes, ...rest } = await translateCommands(active, context, numbers);

@@ -1,5 +1,6 @@
 // Takes a ksqlDB service over, from its command topic. Nothing that ksqlDB has written is changed or deleted.
 import { Admin, type ClientOptions } from "@blumfeld/client";
+import { sideBySide } from "@blumfeld/core/base";
 import { errorText } from "../base/errors.ts";
 import { Catalog } from "../catalog/catalog.ts";
 import { appendCommands, applicationIdOf, commandTopicOf, storedCatalog } from "../server/command-topic.ts";
@@ -29,8 +30,10 @@ export async function performImport(plan: ImportPlan, { client, registry, servic
   await using admin = new Admin(client);
   for (const { schema, subject } of plan.changes.flatMap(({ effects }) => effects.register ?? []))
     await registry!.register(subject, schema);
-  for (const { id, offsets } of plan.queries)
-    if (offsets.length > 0) succeeded(await admin.alterGroupOffsets(applicationIdOf(serviceId, id), offsets));
+  await sideBySide(
+    plan.queries.filter(({ offsets }) => offsets.length > 0),
+    async ({ id, offsets }) => succeeded(await admin.alterGroupOffsets(applicationIdOf(serviceId, id), offsets)),
+  );
   const commands = plan.changes.map(({ command, id }) => ({ id, command: command! }));
   await appendCommands(client, serviceId, commands).catch((error: unknown) => {
     throw new ImportFailure(

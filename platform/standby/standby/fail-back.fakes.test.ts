@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { recordShared, sharedWith } from "../inventory/shared-items.ts";
 import { someTopics } from "../inventory/test-support/steps.ts";
 import { refusal, withFakes } from "../test-support/fake-cluster.ts";
-import { deleteTopic, endFailBack, noteReversal, noteShape, removedTopics, shapesOfCopies } from "./fail-back.ts";
+import { deleteTopics, endFailBack, noteReversal, noteShape, removedTopics, shapesOfCopies } from "./fail-back.ts";
 
 test(
   "a copy gets its former shape, or at a fail-back the replicas that its source could not have",
@@ -71,8 +71,8 @@ test(
     expect(await removed()).toEqual([]);
     const { id } = target.topics.get("deleted")!;
     target.faults.delete = "UNKNOWN_TOPIC_ID";
-    await deleteTopic(target, id);
+    await deleteTopics(target, [id]);
     target.faults.delete = refusal;
-    await expect(deleteTopic(target, id)).rejects.toThrow(refusal);
+    await expect(deleteTopics(target, [id])).rejects.toThrow(refusal);
   }),
 );

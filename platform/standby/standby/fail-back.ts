@@ -83,8 +83,9 @@ export async function shapesOfCopies(
 }
 
 /** Whether a topic is really gone, and not just hidden from this user. */
-export async function isDeleted({ admin }: Cluster, name: string): Promise<boolean> {
-  return (await admin.describeTopics([name]))[0]?.error?.code === "UNKNOWN_TOPIC_OR_PARTITION";
+export async function deletedAmong({ admin }: Cluster, names: readonly string[]): Promise<Set<string>> {
+  const described = names.length === 0 ? [] : await admin.describeTopics(names);
+  return new Set(names.filter((_, at) => described[at]?.error?.code === "UNKNOWN_TOPIC_OR_PARTITION"));
 }
 
 /**
@@ -92,15 +93,16 @@ export async function isDeleted({ admin }: Cluster, name: string): Promise<boole
  * and so does a switch that names them.
  */
 export async function removedTopics(parts: FollowerParts, orphans: readonly ClusterTopic[]): Promise<ClusterTopic[]> {
-  const removed: ClusterTopic[] = [];
-  for (const orphan of isFailBack(parts) ? orphans : [])
-    if (!parts.selection.topics.includes(orphan.name) && (await isDeleted(parts.source, orphan.name)))
-      removed.push(orphan);
-  return removed;
+  const unnamed = (isFailBack(parts) ? orphans : []).filter(({ name }) => !parts.selection.topics.includes(name));
+  const deleted = await deletedAmong(
+    parts.source,
+    unnamed.map(({ name }) => name),
+  );
+  return unnamed.filter(({ name }) => deleted.has(name));
 }
 
-export async function deleteTopic({ admin }: Cluster, id: Uuid): Promise<void> {
-  const error = (await admin.deleteTopics([{ id }]))[0]?.error;
-  // The topic may be gone already, because the client repeats a request whose response was lost.
-  if (error && error.code !== "UNKNOWN_TOPIC_ID") throw error;
+export async function deleteTopics({ admin }: Cluster, ids: readonly Uuid[]): Promise<void> {
+  const results = ids.length === 0 ? [] : await admin.deleteTopics(ids.map((id) => ({ id })));
+  // A topic may be gone already, because the client repeats a request whose response was lost.
+  for (const { error } of results) if (error && error.code !== "UNKNOWN_TOPIC_ID") throw error;
 }

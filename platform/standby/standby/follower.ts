@@ -6,7 +6,7 @@
 // `promoting` for the promotion that makes it writable, and null if it does not follow yet. A *cursor* tracks the copy
 // of one partition. A *notice* is a stored warning about a loss.
 import type { KafkaError } from "@blumfeld/client";
-import { assert, sleep } from "@blumfeld/core/base";
+import { assert, readAhead, sleep } from "@blumfeld/core/base";
 import type { Finding } from "@blumfeld/core/base/findings";
 import { followsSetting } from "@blumfeld/core/model";
 import { divergedSubject } from "@blumfeld/service/notices";
@@ -43,7 +43,7 @@ import {
 } from "../inventory/index.ts";
 import type { StateWriter } from "../state/index.ts";
 import { catalogTopic, WarehouseCopy } from "../warehouse/index.ts";
-import { deleteTopic, endFailBack, removedTopics, shapesOfCopies } from "./fail-back.ts";
+import { deleteTopics, endFailBack, removedTopics, shapesOfCopies } from "./fail-back.ts";
 import { followedIn, followsText, type Phase } from "./follows.ts";
 import { formerSourcesOf, moveNotices, noteFormerSources, retireFormerSources } from "./former-sources.ts";
 import { olderRecordsProblem } from "./new-primary.ts";
@@ -281,10 +281,12 @@ export class Follower {
   /** At the end of a planned fail-back, deletes the topics that were deleted meanwhile. Returns their names. */
   async dropRemovedTopics(): Promise<string[]> {
     const removed = await removedTopics(this.#parts, this.comparison.orphans);
-    for (const { id, name } of removed) {
+    for (const { id, name } of removed)
       assert(id !== this.#parts.source.topics.get(name)?.id, "a fail-back deletes only copies");
-      await deleteTopic(this.#parts.target, id);
-    }
+    await deleteTopics(
+      this.#parts.target,
+      removed.map(({ id }) => id),
+    );
     await endFailBack(this.#parts);
     return removed.map(({ name }) => name);
   }
@@ -327,13 +329,18 @@ export class Follower {
     if (pairs.length === 0) return [];
     const { source, state, target } = this.#parts;
     const names: string[] = [];
-    for (const pair of pairs) {
-      const { id, name } = pair.source;
+    const look = async (pair: TopicPair) => {
       const formerId = followedIn(pair.copy?.follows ?? "")?.clusterId;
+      const older =
+        formerId === undefined ? null : await olderRecordsProblem(source, target, pair.copy!, pair.settings);
+      return { formerId, older, pair };
+    };
+    for await (const { formerId, older, pair } of readAhead(pairs, look)) {
+      const { id, name } = pair.source;
       if (formerId === undefined) {
         names.push(name);
         this.#created.add(id);
-      } else await this.#prepareToContinue(pair, formerId);
+      } else await this.#prepareToContinue(pair, formerId, older);
     }
     for (const owner of [source.id, ...formerSourcesOf(this.#parts)])
       await state.withdraw(owner, (subject) => names.some((name) => isAboutCopyOf(subject, name)));
@@ -357,11 +364,14 @@ export class Follower {
     ];
   }
 
-  async #prepareToContinue({ copy, settings, source: { id, name } }: TopicPair, formerId: string): Promise<void> {
-    const { source, state, target } = this.#parts;
+  async #prepareToContinue(
+    { source: { id, name } }: TopicPair,
+    formerId: string,
+    older: Problem | null,
+  ): Promise<void> {
+    const { source, state } = this.#parts;
     this.#continued.set(id, this.#storedCompleteMs(formerId, name));
     await moveNotices(this.#parts, formerId, (subject) => isAboutCopyOf(subject, name));
-    const older = await olderRecordsProblem(source, target, copy!, settings);
     if (older !== null) await state.raise(source.id, older);
     // A forced promotion must not complete a cut of the former history.
     if (state.tables.cut.has(source.id)) await state.write("cut", [[source.id, null]]);

@@ -6,12 +6,12 @@
 // the old one. A topic *follows* while it is a read-only copy, and its setting `blumfeld.follows` names its source. A
 // stored promotion has each partition's end at the switch (`ends`), and its last stable offset then (`stableEnds`).
 import { Consumer, type Message } from "@blumfeld/client";
-import { assert, sleep } from "@blumfeld/core/base";
+import { assert, mebibyte, readAhead, sideBySide, sleep } from "@blumfeld/core/base";
 import type { Cluster, ClusterTopic } from "../base/index.ts";
 import { CopyFailure, contradicts, partitionsOf, type TopicPartition, throwFirst } from "../base/index.ts";
 import { requireBlumfeld, setFollows } from "../copy/index.ts";
 import { type Promotion, StateWriter, sharedEndAfter } from "../state/index.ts";
-import { deleteTopic, isDeleted, noteReversal, noteShape } from "./fail-back.ts";
+import { deletedAmong, deleteTopics, noteReversal, noteShape } from "./fail-back.ts";
 import { Follower, type FollowerParts } from "./follower.ts";
 import { followedIn, followsText, replacedBy } from "./follows.ts";
 import { olderRecordsProblem } from "./new-primary.ts";
@@ -51,40 +51,34 @@ export async function planReversal(parts: FollowerParts): Promise<ReversedTopic[
   const { promotion: promotions } = (await new StateWriter(source).read()).tables;
   const sourceTopics = await describedTopics(source, selection);
   const ofSource = new Map([...sourceTopics].map(([{ name }, described]) => [name, described]));
-  const topics: ReversedTopic[] = [];
-  for (const [old, described] of await describedTopics(target, selection)) {
+  const promoted = [...(await describedTopics(target, selection))].filter(
+    ([{ name }, described]) =>
+      promotions.get(name)?.sourceId === target.id && followedIn(described?.follows ?? "") === null,
+  );
+  const missing = promoted.map(([{ name }]) => name).filter((name) => !source.topics.has(name));
+  const removed = await deletedAmong(source, missing);
+  const plan = async ([old, described]: (typeof promoted)[number]): Promise<ReversedTopic[]> => {
     const { name } = old;
-    const promotion = promotions.get(name);
-    if (promotion?.sourceId !== target.id || followedIn(described?.follows ?? "") !== null) continue;
-    const isRemoved = !source.topics.has(name) && (await isDeleted(source, name));
-    if (!isRemoved && ofSource.get(name)?.follows !== "") continue;
+    const partitionCount = old.partitions.length;
+    const promotion = promotions.get(name)!;
+    const isRemoved = removed.has(name);
+    if (!isRemoved && ofSource.get(name)?.follows !== "") return [];
     if (promotion.topicId !== source.topics.get(name)?.id) {
       // The promoted topic is gone. The old one goes too, unless it is another, or has itself been promoted since.
       const isLeftOver =
         promotion.sourceTopicId === old.id && !old.ancestors?.some(({ id }) => id === promotion.topicId);
-      if (isLeftOver || described?.follows === replacedBy(source.id)) {
-        const ranges = await rangesBeyond(target, old, promotion);
-        topics.push({
-          name,
-          partitionCount: old.partitions.length,
-          ranges,
-          isCopiedAnew: true,
-          ...(isRemoved && { isRemoved }),
-        });
-      }
-      continue;
+      if (!isLeftOver && described?.follows !== replacedBy(source.id)) return [];
+      const ranges = await rangesBeyond(target, old, promotion);
+      return [{ name, partitionCount, ranges, isCopiedAnew: true, ...(isRemoved && { isRemoved }) }];
     }
     const ranges = await oldRangesOf(parts, old, promotion);
-    const hasMorePartitions = old.partitions.length > (source.topics.get(name)?.partitions.length ?? 0);
-    topics.push({
-      name,
-      partitionCount: old.partitions.length,
-      ranges,
-      // The old topic cannot simply continue as a copy if it has more than the promoted one, or was created again.
-      isCopiedAnew: ranges.length > 0 || hasMorePartitions || promotion.sourceTopicId !== old.id,
-    });
-  }
-  return topics;
+    const hasMorePartitions = partitionCount > (source.topics.get(name)?.partitions.length ?? 0);
+    // The old topic cannot simply continue as a copy if it has more than the promoted one, or was created again.
+    const isCopiedAnew = ranges.length > 0 || hasMorePartitions || promotion.sourceTopicId !== old.id;
+    return [{ name, partitionCount, ranges, isCopiedAnew }];
+  };
+  // The comparison reads a batch of each partition, which a producer fills up to a mebibyte by default.
+  return (await sideBySide(promoted, plan, { bytesOf: ([old]) => old.partitions.length * mebibyte })).flat();
 }
 
 /** Returns the offsets that the promoted topic has never had, without reading it. */
@@ -188,7 +182,7 @@ export async function reverse(
     const old = target.topics.get(topic.name)!;
     if (!topic.isRemoved) await noteShape(parts, old);
     assert(old.id !== source.topics.get(topic.name)?.id, "a reversal never deletes the promoted topic");
-    await deleteTopic(target, old.id);
+    await deleteTopics(target, [old.id]);
   }
   const following = topics
     .filter(({ isCopiedAnew }) => !isCopiedAnew)
@@ -212,11 +206,11 @@ async function noticeOlderRecords(parts: FollowerParts, topics: readonly { name:
   const { promotion: promotions } = (await new StateWriter(source).read()).tables;
   // After a planned switch, the starts differ only because each cluster applies retention at its own moments.
   const names = new Set(topics.map(({ name }) => name).filter((name) => promotions.get(name)?.isComplete !== true));
-  for (const [{ name }, settings] of await describedTopics(source, selection)) {
-    if (!names.has(name)) continue;
-    const problem = await olderRecordsProblem(source, target, target.topics.get(name)!, settings);
-    if (problem !== null) await state.raise(source.id, problem);
-  }
+  const forced = [...(await describedTopics(source, selection))].filter(([{ name }]) => names.has(name));
+  const problems = readAhead(forced, ([{ name }, settings]) =>
+    olderRecordsProblem(source, target, target.topics.get(name)!, settings),
+  );
+  for await (const problem of problems) if (problem !== null) await state.raise(source.id, problem);
 }
 
 /**

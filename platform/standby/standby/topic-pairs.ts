@@ -5,6 +5,7 @@
 // names the source's cluster and topic. The setting is empty for a writable topic, such as a copy that was *promoted*.
 // A *pair* is a topic of the source with its copy, and its `phase` is null if the copy does not follow yet.
 import { KafkaError } from "@blumfeld/client";
+import { pipelinedCalls, sideBySide } from "@blumfeld/core/base";
 import { ancestorsSetting, areRelatives, replacedPrefix, roleSetting } from "@blumfeld/core/model";
 import {
   brokerSetting,
@@ -67,6 +68,34 @@ export async function describedTopics(
   return described;
 }
 
+/** For each topic whose copy follows a relative of it, by name: what keeps the copy from continuing, if anything. */
+async function judgeSuccessions(
+  source: Cluster,
+  target: Cluster,
+  state: StoredState,
+  ofSource: Awaited<ReturnType<typeof describedTopics>>,
+  copies: ReadonlyMap<string, NonNullable<TopicPair["copy"]>>,
+) {
+  const successions = [...ofSource].flatMap(([topic, described]) => {
+    const copy = copies.get(topic.name);
+    const followed = followedIn(copy?.follows ?? "");
+    if (copy === undefined || followed === null || followedIn(described?.follows ?? "")?.clusterId === target.id)
+      return [];
+    const isSuccessor = followed.topicId !== topic.id && areRelatives(followed.topicId, topic.id);
+    return isSuccessor ? { topic, copy, followed, isWritable: !described?.follows } : [];
+  });
+  const judge = async (succession: (typeof successions)[number]) => {
+    const { clusterId } = succession.followed;
+    const refusal = await successorProblem(source, state, succession);
+    const formerSourceId = refusal === null && clusterId !== source.id ? clusterId : null;
+    return [
+      succession.topic.name,
+      { formerSourceId, problem: refusal ?? (await aheadProblem(target, succession)) },
+    ] as const;
+  };
+  return new Map(await sideBySide(successions, judge, pipelinedCalls));
+}
+
 /**
  * Sorts the source's topics into those that the standby follows or can follow, those that were promoted, and those
  * whose name is taken by another topic. It also finds the copies whose source is gone.
@@ -94,6 +123,7 @@ export async function compareTopics(
   const hasAncestors = [...ofSource.values()].some((described) => described?.own[ancestorsSetting] !== undefined);
   // Brokers of release 0.4, which have no role, refuse that setting.
   const isOlder = hasAncestors && (await brokerSetting(target, roleSetting)) === "";
+  const verdicts = await judgeSuccessions(source, target, state, ofSource, copies);
   for (const [topic, described] of ofSource) {
     const settings = isOlder && described !== null ? withoutAncestors(described) : described;
     const { name } = topic;
@@ -102,16 +132,10 @@ export async function compareTopics(
     const copy = copies.get(name) ?? null;
     const followed = followedIn(copy?.follows ?? "");
     const promotion = state.tables.promotion.get(name);
-    if (
-      copy !== null &&
-      followed !== null &&
-      followed.topicId !== topic.id &&
-      areRelatives(followed.topicId, topic.id)
-    ) {
-      const succession = { topic, copy, followed, isWritable: !settings?.follows };
-      const refusal = await successorProblem(source, state, succession);
-      if (refusal === null && followed.clusterId !== source.id) formerSourceIds.push(followed.clusterId);
-      const problem = refusal ?? (await aheadProblem(target, succession));
+    const verdict = verdicts.get(name);
+    if (verdict !== undefined) {
+      const { formerSourceId, problem } = verdict;
+      if (formerSourceId !== null) formerSourceIds.push(formerSourceId);
       if (problem === null) pairs.push({ source: topic, settings, copy, phase: null });
       else problems.push(problem);
       related.add(name);

@@ -1,7 +1,7 @@
 // Finds the partitions that a task reads, and the offset at which it begins in each: the offset that the group has committed or, if there is none, its copy,
 // or else the one that the topic's offset reset policy gives.
 import type { CommittedOffset, Consumer, PartitionOffset, TopicPartitionInput } from "@blumfeld/client";
-import type { Clock } from "@blumfeld/core/base";
+import { type Clock, sideBySide } from "@blumfeld/core/base";
 import { StreamsError } from "../errors.ts";
 import type { OffsetReset } from "../topology/offset-reset.ts";
 import type { TaskPart } from "./group-topology.ts";
@@ -38,11 +38,10 @@ export class InputOffsets {
     signal: AbortSignal,
   ): Promise<TaskInput[]> {
     const { autoOffsetReset, consumer, copies, group, startOffsets = [] } = this.#options;
-    const inputs: TopicPartitionInput[] = [];
-    for (const topic of topics) {
-      const partitions = await consumer.partitionsFor(topic, { signal });
-      if (partitions.some((each) => each.partition === partition)) inputs.push({ topic, partition });
-    }
+    const known = await sideBySide(topics, (topic) => consumer.partitionsFor(topic, { signal }));
+    const inputs: TopicPartitionInput[] = topics
+      .filter((_, at) => known[at]!.some((each) => each.partition === partition))
+      .map((topic) => ({ topic, partition }));
     // If a transaction that commits these offsets is still open, this waits for its end. The changelogs then have everything up to the offsets.
     const committed = await group.committed(inputs, { signal });
     await copies.open(inputs, signal);

@@ -1,6 +1,7 @@
 // Where the stores of an application are: in which partition a key is, and which instances have the partition. The group tells each instance which partitions
 // the others read.
 import type { Consumer, StreamsEndpoint, TopicPartitionInput } from "@blumfeld/client";
+import { sideBySide } from "@blumfeld/core/base";
 import { partitionOfKey } from "@blumfeld/core/protocol";
 import { StreamsError } from "../errors.ts";
 import type { StreamsOptions } from "../options.ts";
@@ -110,9 +111,8 @@ export class StorePlaces {
 
   async #partitionCountOf(topics: readonly string[], signal: AbortSignal): Promise<number> {
     const { consumer } = this.#options;
-    let count = 0;
-    for (const topic of topics) count = Math.max(count, (await consumer.partitionsFor(topic, { signal })).length);
-    return count;
+    const known = await sideBySide(topics, (topic) => consumer.partitionsFor(topic, { signal }));
+    return Math.max(0, ...known.map(({ length }) => length));
   }
 
   /** The partition to which Kafka's producers write the key. */

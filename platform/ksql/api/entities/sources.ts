@@ -1,4 +1,6 @@
 // SHOW STREAMS, SHOW TABLES and DESCRIBE.
+
+import { sideBySide } from "@blumfeld/core/base";
 import type { PersistentQuery } from "../../catalog/catalog.ts";
 import type { Source } from "../../catalog/source.ts";
 import type { SourceType } from "../../syntax/index.ts";
@@ -34,9 +36,7 @@ export async function describeSources(
   const facts = await call.access.queryFacts(
     view.queries.filter(({ inputs }) => sources.some(({ name }) => inputs.sources.has(name))),
   );
-  const descriptions: object[] = [];
-  for (const source of sources) descriptions.push(await sourceDescription(source, view, facts, isExtended, call));
-  return descriptions;
+  return sideBySide(sources, (source) => sourceDescription(source, view, facts, isExtended, call));
 }
 
 /**

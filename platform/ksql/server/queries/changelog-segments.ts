@@ -1,6 +1,8 @@
 // Keeps the segments of changelogs small on a server without a folder for state. Each of its starts reads them, and the
 // newest segment is never compacted. Other servers may have a large state, for which small segments mean too many files.
 // The size is not part of the topology, because the members of a group must agree on that during an upgrade.
+
+import { sideBySide } from "@blumfeld/core/base";
 import { keepSegmentsSmall } from "@blumfeld/service";
 import type { ServerParts } from "./parts.ts";
 
@@ -18,7 +20,8 @@ export class ChangelogSegments {
     if (settings.get("ksql.streams.state.dir")) return;
     const isOwn = (name: string): boolean => applicationIds.some((id) => name.startsWith(`${id}-`));
     const changelogs = topics.map(({ name }) => name).filter((name) => name.endsWith("-changelog") && isOwn(name));
-    for (const name of changelogs) if (!this.#sized.has(name)) await keepSegmentsSmall(admin, name, logger);
+    const added = changelogs.filter((name) => !this.#sized.has(name));
+    await sideBySide(added, (name) => keepSegmentsSmall(admin, name, logger));
     this.#sized = new Set(changelogs);
   }
 }

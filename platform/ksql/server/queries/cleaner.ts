@@ -1,6 +1,6 @@
 // Deletes the groups, internal topics and subjects of terminated queries and of ended push queries. It works from what
 // the cluster lists, so any server finishes what a killed one has left.
-import { backoffMs, housekeepingMs, OneAtATime, sleep } from "@blumfeld/core/base";
+import { backoffMs, housekeepingMs, OneAtATime, sideBySide, sleep } from "@blumfeld/core/base";
 import { applicationIdOf, isInternalOf, pushApplicationIn } from "../base/names.ts";
 import type { CommandLog } from "../commands/command-log.ts";
 import { ChangelogSegments } from "./changelog-segments.ts";
@@ -107,7 +107,7 @@ export class Cleaner {
     const isLeftover = (name: string) => !deletedGroups.has(name) && deletedGroups.has(endedApplicationOf(name) ?? "");
     const leftovers = topics.filter(({ name }) => isLeftover(name)).map(({ id }) => ({ id }));
     const topicDeletions = leftovers.length === 0 ? [] : await admin.deleteTopics(leftovers);
-    for (const subject of subjects.filter(isLeftover)) await serviceClients.registry!.deleteSubject(subject);
+    await sideBySide(subjects.filter(isLeftover), (subject) => serviceClients.registry!.deleteSubject(subject));
     const failed = [...groupDeletions, ...topicDeletions].find(
       ({ error }) => error !== null && !/NOT_FOUND|NON_EMPTY|UNKNOWN_TOPIC/.test(error.code),
     );

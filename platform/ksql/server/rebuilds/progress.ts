@@ -1,5 +1,6 @@
 // Measures how far a query that is being rebuilt has read, and decides when it has caught up.
 import type { Admin, TopicPartitionInput } from "@blumfeld/client";
+import { readAhead } from "@blumfeld/core/base";
 import { topicPartitionKey } from "@blumfeld/core/model";
 import { stagingTopicOf } from "../base/names.ts";
 import { hasCode, offsetsOf } from "../users/user-cluster.ts";
@@ -29,8 +30,9 @@ export async function positionsOf(admin: Admin, groupId: string, sources: readon
     name.startsWith(`${groupId}-`) && /-(repartition|topic)$/.test(name) && name !== stagingTopicOf(groupId);
   const between = (await admin.listTopics()).map(({ name }) => name).filter(isBetween);
   const positions: Position[] = [];
-  for (const topic of new Set([...sources, ...between])) {
-    const [firsts, ends] = await Promise.all([offsetsOf(admin, topic, "earliest"), offsetsOf(admin, topic, "latest")]);
+  const boundsOf = (topic: string) =>
+    Promise.all([topic, offsetsOf(admin, topic, "earliest"), offsetsOf(admin, topic, "latest")]);
+  for await (const [topic, firsts, ends] of readAhead(new Set([...sources, ...between]), boundsOf)) {
     for (const end of ends) {
       const name = nameOf(end);
       const first = firsts.find(({ partition }) => partition === end.partition)?.offset ?? 0;
