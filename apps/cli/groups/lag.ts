@@ -3,6 +3,7 @@
 
 import type { Admin, GroupOffset } from "@blumfeld/client";
 import { positionsAmong } from "@blumfeld/core/model";
+import { WaitingTimes } from "@blumfeld/operations/diagnosis/waiting-times";
 import { offsetsAt, type Place } from "@blumfeld/operations/groups/offsets";
 import { type ConnectionFlags, clientOptionsOf, timeoutMsOf } from "@blumfeld/terminal/connection/connection";
 import type { CliIo } from "@blumfeld/terminal/io";
@@ -50,7 +51,7 @@ export async function lagsOf(
     const end = endOf.get(`${topic}-${partition}`) ?? -1;
     if (offset >= 0 && offset < end) behind.set(`${topic}-${partition}@${offset}`, { topic, partition, offset, end });
   }
-  const timestamps = behind.size === 0 ? new Map<string, number | null>() : await timestampsAt(io, flags, behind);
+  const timestamps = await nextTimestamps(admin, io, flags, behind);
   return groups.map((committed) =>
     committed.map(({ offset, partition, topic }): PartitionLag => {
       const endOffset = endOf.get(`${topic}-${partition}`) ?? -1;
@@ -84,6 +85,24 @@ function secondsSince(timestamp: number, nowMs: number): number | null {
 interface Behind extends Place {
   readonly offset: number;
   readonly end: number;
+}
+
+/**
+ * Reads at all offsets side by side, which finds nearly all timestamps. A consumer can read a partition at only one offset
+ * at a time, and looks for the others, such as those behind a deleted start or many transaction markers.
+ */
+async function nextTimestamps(
+  admin: Admin,
+  io: CliIo,
+  flags: ConnectionFlags,
+  behind: ReadonlyMap<string, Behind>,
+): Promise<Map<string, number | null>> {
+  const times = new WaitingTimes(admin);
+  await times.read([...behind.values()]);
+  const rest = new Map([...behind].filter(([, place]) => !times.next(place)));
+  const timestamps = rest.size === 0 ? new Map<string, number | null>() : await timestampsAt(io, flags, rest);
+  for (const [key, place] of behind) if (!rest.has(key)) timestamps.set(key, times.next(place)!.timeMs);
+  return timestamps;
 }
 
 /**

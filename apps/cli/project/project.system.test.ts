@@ -137,7 +137,7 @@ INSERT INTO nowhere VALUES (1);`,
   expect(error).toMatch(/sql large.sql: .*bank.*nothing was changed/s);
 });
 
-/** Ends each run when a server has made one change, before the command has learned of it. */
+/** Ends each run when a server has made the changes of one step, before the command has learned of it. */
 function interruptAfterEachChange(): void {
   onTestFinished(() => void vi.restoreAllMocks());
   function after(prototype: object, method: string, change = /^/): void {
@@ -149,7 +149,12 @@ function interruptAfterEachChange(): void {
       return result;
     });
   }
-  after(Admin.prototype, "createTopic");
+  const { createTopics } = Admin.prototype;
+  vi.spyOn(Admin.prototype, "createTopics").mockImplementation(async function (this: Admin, topics, options) {
+    const results = await createTopics.call(this, topics, options);
+    if (options?.validateOnly !== true && topics[0]!.name.startsWith("shop_new_")) throw new Error("interrupted");
+    return results;
+  });
   after(RegistryClient.prototype, "register");
   after(ConnectClient.prototype, "call", /^(POST|PUT) \/connectors/);
   after(KsqlClient.prototype, "execute", /^(CREATE|INSERT)/);
@@ -175,8 +180,9 @@ test("a run that is interrupted after any change is continued by the next, and r
   const folder = `${start.folder}/new`;
   writeFiles(folder, files);
   interruptAfterEachChange();
-  const changeCounts = { topic: 2, schema: 3, connector: 1, ksql: 5, sql: 1, table: 1 };
-  for (const [kind, count] of Object.entries(changeCounts))
+  // Both topics are created together, and only one schema has to wait for another.
+  const stepCounts = { topic: 1, schema: 2, connector: 1, ksql: 5, sql: 1, table: 1 };
+  for (const [kind, count] of Object.entries(stepCounts))
     for (let made = 0; made < count; made++)
       expect((await blum("apply", folder)).error).toMatch(new RegExp(`${kind} \\S+: .*interrupted`));
   expect(await blum("apply", folder)).toMatchObject(matches);

@@ -63,11 +63,12 @@ export async function diagnoseGroup(admin: Admin, group: string, options: Sample
 
 export const isShareGroup = ({ type }: ListedGroup): boolean => type.toLowerCase() === "share";
 
-/** All groups are watched during the same sample. */
+/** All groups are watched during the same sample. `times` may know some of their next records already. */
 export async function diagnoseGroups(
   admin: Admin,
   groups: readonly ListedGroup[],
   options: SampleOptions,
+  times = new WaitingTimes(admin),
 ): Promise<GroupDiagnosis[]> {
   const shared = groups.find(isShareGroup)?.groupId;
   if (shared !== undefined)
@@ -83,19 +84,13 @@ export async function diagnoseGroups(
       // That is the response for a streams group, and for one that only has offsets.
       else if (described.error.code !== "GROUP_ID_NOT_FOUND") throw described.error;
   };
-  const sample = () =>
-    sampleGroups(
-      admin,
-      names,
-      [...memberships.values()].flatMap(({ last }) => last ?? []),
-    );
-  await look();
-  const before = await sample();
+  const described = () => [...memberships.values()].flatMap(({ last }) => last ?? []);
+  const before = await sampleGroups(admin, names, look().then(described));
   const startedMs = performance.now();
   await waitForSample(options, look);
-  const after = options.sampleMs === 0 ? before : await sample();
+  const after = options.sampleMs === 0 ? before : await sampleGroups(admin, names, described());
   const seconds = Math.max(1, performance.now() - startedMs) / 1000;
-  const waitingByGroup = await waitingIn(new WaitingTimes(admin), after, agesReadMax);
+  const waitingByGroup = await waitingIn(times, after, agesReadMax);
   return sideBySide(groups.entries(), ([at, { groupId, state, type }]) => {
     const [first, second] = [before[at]!, after[at]!];
     const error = first.error ?? second.error;

@@ -38,6 +38,8 @@ export async function checkCluster(
   bootstrap: string,
   options: CheckOptions = { sampleMs: 0 },
 ): Promise<Finding[]> {
+  // This check takes the most round trips, so it begins first.
+  const groups = guarded("groups", () => checkGroups(admin, options));
   const cluster = await admin.describeCluster({ includeFencedBrokers: true });
   const partitions = guarded("replicas", () => lookAtPartitions(admin, cluster.nodes));
   const quorum = guarded("quorum", () => askQuorum(admin));
@@ -81,7 +83,7 @@ export async function checkCluster(
     guarded("standbys and backups", () => checkCopies(admin)),
     guarded("share groups", async () => checkShareLosses(admin, await logDirs)),
     guarded("SQL jobs", () => checkSqlJobs(admin)),
-    guarded("groups", () => checkGroups(admin, options)),
+    groups,
   ]);
   // A hot partition may be found for its topic, and again for each group that it holds up.
   // Two checks may forecast the same disk, with slightly different times.

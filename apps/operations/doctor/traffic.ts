@@ -118,7 +118,7 @@ export async function checkGroups(admin: Admin, options: SampleOptions): Promise
   behind.sort((one, other) => Number(other.isOutOfRange) - Number(one.isOutOfRange) || other.lag - one.lag);
   const suspects = behind.map(({ group }) => group);
   const more = suspects.splice(groupsDiagnosedMax).map(({ groupId }) => groupId);
-  const diagnoses = suspects.length === 0 ? [] : await diagnoseGroups(admin, suspects, options);
+  const diagnoses = suspects.length === 0 ? [] : await diagnoseGroups(admin, suspects, options, times);
   const findings = diagnoses.flatMap((one) => one.findings).filter(({ level }) => level !== "ok");
   if (more.length > 0) findings.push(warning(check, `also behind: ${someOf(more)}`, "`blum group why GROUP` says why"));
   // No broker lists the groups of a partition without a leader.
