@@ -76,7 +76,7 @@ export class S3Connection {
     // works.
     process.env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED ??= "true";
     this.opened ??= import("@aws-sdk/client-s3").then(async (loaded) => {
-      const agents = (await proxyAgents()) ?? (this.isLean && (await import("./lean-reads.ts")).leanAgents());
+      const agents = (await import("./s3-agents.ts")).s3Agents(this.isLean);
       // If this code is part of a bundle, the import may have only a default export, which contains the S3 library.
       const library = "S3Client" in loaded ? loaded : (loaded as { readonly default: S3Library }).default;
       const { credentials, endpoint, isPathStyle, region } = this.at;
@@ -188,15 +188,6 @@ export class S3Connection {
       () => undefined,
     );
   }
-}
-
-/**
- * The options for agents that use the proxy which Node's own agent uses, as it does with NODE_USE_ENV_PROXY=1. Null if
- * it uses none. Lean agents would not do, because they cannot read from a tunnel.
- */
-async function proxyAgents(): Promise<{ httpAgent: object; httpsAgent: object } | null> {
-  const { proxyEnv } = (await import("node:https")).globalAgent.options as { readonly proxyEnv?: object };
-  return proxyEnv === undefined ? null : { httpAgent: { proxyEnv }, httpsAgent: { proxyEnv } };
 }
 
 /** An error of the S3 library, with the HTTP status if there was an answer. */

@@ -24,6 +24,7 @@ async function apply(ofTopics: Changes, ofConnectors: Changes, flags = {}, file 
   const cluster = {
     withAdmin: vi.fn().mockImplementation((_io, _flags, work) => work(admin)),
     brokerLeftovers: async () => [],
+    labelTopics: async () => {},
     topicChanges: async () => changes("topic", ofTopics),
     serviceChanges: vi.fn(async () => changes("connector", ofConnectors)),
   };
@@ -57,7 +58,12 @@ test("the permissions to grant are not confused with those to revoke", async () 
   const admin = { describeCluster: async () => ({ authorizedOperations: null }), describeAcls };
   const project = { ...parseDesiredState("topics: {}", "blum.yaml"), ...acls };
   const nothing = async () => [];
-  const cluster = { brokerLeftovers: nothing, serviceChanges: nothing, topicChanges: nothing };
+  const cluster = {
+    brokerLeftovers: nothing,
+    labelTopics: async () => {},
+    serviceChanges: nothing,
+    topicChanges: nothing,
+  };
   const changes = await planProject({ io: {}, project } as never, admin as never, cluster as never);
   expect(changes).toMatchObject([
     { action: "create", name: expect.stringContaining("granted") },

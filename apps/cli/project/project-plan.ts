@@ -4,7 +4,7 @@ import type { Admin } from "@blumfeld/client";
 import { groupBy } from "@blumfeld/core/base";
 import { aclChanges, quotaChanges, userChanges } from "@blumfeld/operations/desired/access-changes";
 import { makeStep, stepsOf } from "@blumfeld/operations/desired/change-batches";
-import { brokerLeftovers } from "@blumfeld/operations/desired/leftovers";
+import { brokerLeftovers, labelTopics } from "@blumfeld/operations/desired/leftovers";
 import { asUnchanged, type PlannedChange, type Warn } from "@blumfeld/operations/desired/planned-change";
 import { settingChanges } from "@blumfeld/operations/desired/setting-changes";
 import { teamChanges } from "@blumfeld/operations/desired/team-changes";
@@ -21,7 +21,7 @@ async function serviceChanges(planning: Planning, admin: Admin, ofBrokers: Plann
   return (await import("./service-changes.ts")).serviceChanges(planning, admin, ofBrokers);
 }
 
-const overNetwork = { brokerLeftovers, serviceChanges, topicChanges, withAdmin };
+const overNetwork = { brokerLeftovers, labelTopics, serviceChanges, topicChanges, withAdmin };
 
 /** Returns the validated changes, in the order in which they have to be made. */
 export async function planProject(planning: Planning, admin: Admin, cluster = overNetwork): Promise<PlannedChange[]> {
@@ -80,7 +80,7 @@ async function makeChanges(admin: Admin, changes: readonly PlannedChange[], warn
 }
 
 export async function applyProject(planning: Planning, cluster = overNetwork): Promise<void> {
-  const { flags, io } = planning;
+  const { flags, io, project } = planning;
   await cluster.withAdmin(io, flags, async (admin) => {
     const changes = await planProject(planning, admin, cluster);
     const hindered = changes.filter(({ obstacle }) => obstacle !== undefined);
@@ -97,6 +97,7 @@ export async function applyProject(planning: Planning, cluster = overNetwork): P
       );
     }
     await makeChanges(admin, changes, (warning) => io.error(warningLine(warning)));
+    await cluster.labelTopics(admin, project, project.name);
     const made = flags.json === true ? changes : changes.map((change) => ({ ...change, warnings: [] }));
     printChanges(io, flags, made, "made");
   });

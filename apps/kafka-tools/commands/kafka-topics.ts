@@ -1,5 +1,7 @@
 // `kafka-topics`: creates, deletes, describes, alters and lists topics.
+
 import type { Admin, ConfigEntry, OngoingReassignment, PartitionDescription, TopicDescription } from "@blumfeld/client";
+import { noteGrowths } from "@blumfeld/operations/partitions/growth";
 import { collect, parsePlainPairs, parseWhole } from "@blumfeld/terminal/connection/flags";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import type { CliIo } from "@blumfeld/terminal/io";
@@ -71,7 +73,7 @@ async function run(io: CliIo, flags: TopicsFlags): Promise<void> {
       required(flags.topic, "topic");
       return remove(admin, names);
     }
-    return alter(admin, names, flags);
+    return alter(io, admin, names, flags);
   });
 }
 
@@ -116,19 +118,20 @@ function assignmentsOf(text: string): number[][] {
     .map((replicas) => replicas.split(":").map((id) => parseWhole("--replica-assignment", id.trim(), 0)));
 }
 
-async function alter(admin: Admin, names: readonly string[], flags: TopicsFlags): Promise<void> {
+async function alter(io: CliIo, admin: Admin, names: readonly string[], flags: TopicsFlags): Promise<void> {
   if (flags.partitions === undefined) throw usageFailure('Missing required argument "[partitions]"');
   const count = parseWhole("--partitions", flags.partitions, 1);
   const topics = await admin.describeTopics(names);
   const assignments = flags.replicaAssignment === undefined ? null : assignmentsOf(flags.replicaAssignment);
-  const results = await admin.createPartitions(
-    topics.map(({ name, partitions }) => ({
-      name,
-      count,
-      // `--replica-assignment` also lists the existing partitions, but the request takes only the new ones.
-      ...(assignments === null ? {} : { assignments: assignments.slice(partitions.length) }),
-    })),
-  );
+  const wanted = topics.map(({ name, partitions }) => ({
+    name,
+    count,
+    // `--replica-assignment` also lists the existing partitions, but the request takes only the new ones.
+    ...(assignments === null ? {} : { assignments: assignments.slice(partitions.length) }),
+  }));
+  for (const { warnings } of await noteGrowths(admin, wanted, Date.now()))
+    for (const warning of warnings) io.error(`WARNING: ${warning}\n`);
+  const results = await admin.createPartitions(wanted);
   for (const { error } of results) if (error !== null) throw error;
 }
 

@@ -1,7 +1,7 @@
 import { startCluster } from "@blumfeld/testing/support/test-cluster.ts";
 import { expect, test } from "vitest";
 import { parseDesiredState } from "./desired-state.ts";
-import { brokerLeftovers } from "./leftovers.ts";
+import { brokerLeftovers, labelTopics } from "./leftovers.ts";
 import { topicChanges } from "./topic-changes.ts";
 
 test("a plan names its own project's topics, and the undeclared values of declared names", async () => {
@@ -23,6 +23,11 @@ test("a plan names its own project's topics, and the undeclared values of declar
     "topic orders: retention.ms=5000 is not in the file, and still applies",
   ]);
   expect(await leftovers("topics: { orders: { configs: { retention.ms: null } }, alerts: absent }")).toEqual([]);
+
+  await labelTopics(admin, stateOf("topics: { manual: {}, loans: {}, missing: {} }"), "shop");
+  expect(await leftovers(first)).toEqual([
+    "topic manual: the project shop no longer declares it, and it keeps its records",
+  ]);
 
   const [described] = await admin.describeConfigs([{ type: "topic", name: "orders" }]);
   expect(described!.entries.map(({ name }) => name)).not.toContain("blumfeld.project");

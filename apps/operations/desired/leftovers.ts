@@ -54,6 +54,21 @@ async function topicLeftovers(admin: Admin, { topics }: DesiredState, project: s
     }));
 }
 
+/**
+ * Gives the project's name to its topics that have none, such as those that an earlier release has made. Apache Kafka
+ * does not have the setting, and a user may lack the permission. Such a topic stays without the name.
+ */
+export async function labelTopics(admin: Admin, { topics }: DesiredState, project: string): Promise<void> {
+  const declared = [...topics].flatMap(([name, topic]) => (topic === "absent" ? [] : { type: "topic" as const, name }));
+  if (declared.length === 0) return;
+  const described = await admin.describeConfigs(declared, { keys: [projectSetting] });
+  const changes = [{ name: projectSetting, operation: "set", value: project } as const];
+  const unlabelled = declared
+    .filter((_, at) => described[at]!.error === null && described[at]!.entries.every(({ value }) => !value))
+    .map((resource) => ({ ...resource, changes }));
+  if (unlabelled.length > 0) await admin.alterConfigs(unlabelled);
+}
+
 /** A table's writer chooses these for its topic. */
 const settingsOfTables = ["cleanup.policy", "segment.bytes"];
 

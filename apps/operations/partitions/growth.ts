@@ -173,7 +173,7 @@ function noteRefusals(
 }
 
 /** Stores each growth that the cluster would accept in its topic's settings, for later readers. Warns if that is refused. */
-async function noteGrowths(admin: Admin, wanted: readonly SizedTopic[], timeMs: number): Promise<GrownTopic[]> {
+export async function noteGrowths(admin: Admin, wanted: readonly SizedTopic[], timeMs: number): Promise<GrownTopic[]> {
   const [described, tried, configs] = await Promise.all([
     admin.describeTopics(wanted.map(({ name }) => name)),
     admin.createPartitions(wanted, { validateOnly: true }),

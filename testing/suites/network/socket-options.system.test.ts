@@ -1,9 +1,11 @@
 // Reads the options of every kind of outgoing connection back from the kernel, and tries names with several addresses.
+
 import { once } from "node:events";
 import { type AddressInfo, createServer, type LookupFunction, type Socket } from "node:net";
 import { runSink, type SinkConnector } from "@blumfeld/connect";
 import { jdbcSink, mongoSink, rabbitmqSink, redisSink } from "@blumfeld/connectors";
 import { HttpClient } from "@blumfeld/host/http";
+import { S3Objects } from "@blumfeld/host/remote";
 import { connectStream, dialTcp, TcpNetwork } from "@blumfeld/host/transport";
 import { expect, onTestFinished, test } from "vitest";
 import { optionsOf, portOf, socketsOf } from "../../support/kernel-sockets.ts";
@@ -57,6 +59,11 @@ test.each(
     HTTP: (port) => get(`http://${host}:${port}`),
     HTTPS: (port) => get(`https://${host}:${port}`),
     "a proxy": (port) => get(`https://${host}:1`, { proxy: { host, port } }),
+    S3: (port) => {
+      const credentials = { accessKeyId: "dummy", secretAccessKey: "dummy" };
+      const place = { bucket: "b", prefix: "", endpoint: `http://${host}:${port}`, region: null, isPathStyle: true };
+      return new S3Objects({ ...place, credentials }).put("key", Buffer.from("value"));
+    },
     PostgreSQL: jdbc("postgresql"),
     MySQL: jdbc("mysql"),
     Redis: (port) => sink(redisSink, { "redis.hosts": `${host}:${port}` }),
