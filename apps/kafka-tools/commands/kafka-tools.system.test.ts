@@ -4,8 +4,9 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Consumer } from "@blumfeld/client";
+import { Admin, Consumer } from "@blumfeld/client";
 import { javaDoubleText } from "@blumfeld/core/java";
+import { growthSetting, parseGrowths } from "@blumfeld/core/model";
 import { runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
 import { type RunningBroker, startBroker } from "blumfeld";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -51,6 +52,15 @@ test("kafka-topics, also with .sh", async () => {
     ...["kafka-topics", "--describe", "--topic", "nope"],
   );
   expect([code, error]).toEqual([1, "blum: Topic 'nope' does not exist as expected\n"]);
+});
+
+test("kafka-topics records a growth for later readers", async () => {
+  await tool("kafka-topics", "--create", "--topic", "parcels", "--partitions", "1");
+  await tool("kafka-topics", "--alter", "--topic", "parcels", "--partitions", "2");
+  await using admin = new Admin({ bootstrapServers: broker.bootstrap });
+  const [described] = await admin.describeConfigs([{ type: "topic", name: "parcels" }], { keys: [growthSetting] });
+  expect(parseGrowths(described!.entries[0]!.value!)).toMatchObject([{ parentCount: 1 }]);
+  await tool("kafka-topics", "--delete", "--topic", "parcels");
 });
 
 test("kafka-configs of topics, and quotas", async () => {

@@ -26,9 +26,11 @@ export function errorBody({ code, message }: HttpError): unknown {
   return { error_code: code, message };
 }
 
+const codesOfSilence = ["CLIENT_TIMEOUT", "REQUEST_TIMED_OUT", "NETWORK_EXCEPTION", "BROKER_NOT_AVAILABLE"];
+
 /**
- * Converts an error of the Kafka client. If the user may not do something, the status is 403. If the login is wrong, it is 401. Any other error is the
- * service's fault, and its text appears only in the log.
+ * Converts an error of the Kafka client. If the user may not do something, the status is 403. If the login is wrong, it is 401. If no broker responds, it
+ * is 503. Any other error is the service's fault, and its text appears only in the log.
  */
 export function httpErrorOf(error: unknown): HttpError {
   if (error instanceof HttpError) return error;
@@ -36,6 +38,9 @@ export function httpErrorOf(error: unknown): HttpError {
   if (name === "KafkaError" && typeof code === "string") {
     if (code.endsWith("_AUTHORIZATION_FAILED")) return new HttpError(403, message!, { code: 40301, cause: error });
     if (code === "SASL_AUTHENTICATION_FAILED") return new HttpError(401, message!, { code: 40101, cause: error });
+    // The caller may not be logged in yet, so the brokers' addresses appear only in the log.
+    if (codesOfSilence.includes(code))
+      return new HttpError(503, `The Kafka cluster does not respond (${code}); try again later`, { cause: error });
   }
   return new HttpError(500, "Internal Server Error", { cause: error });
 }

@@ -13,8 +13,13 @@ import { letTimePass } from "../../../support/real-time.ts";
 import type { World } from "../world.ts";
 import { fixedEvent, type WorldEvent } from "./event.ts";
 
-/** With the judge's patience, work has 90 seconds to continue. */
 const awayMs = 15_000;
+/**
+ * A request that is sent just before the first probe ends with its own timeout of 30 seconds. Until then, a service may
+ * refuse its users' calls.
+ */
+const noticedAfterMs = keepAliveMs + 32_000;
+const continuedAfterMsMax = 90_000;
 /** The gateways of clouds wait for minutes. Any time beyond the first probe shows the same. */
 const forgetAfterMs = keepAliveMs + 5000;
 
@@ -26,11 +31,18 @@ const openedConnections = () =>
 
 /** The brokers and services keep their addresses, because their certificates name them. */
 async function vanish(world: World): Promise<void> {
+  const startMs = performance.now();
   for (const { client, server } of openedConnections()) for (const end of [client, server]) deafen(end);
   for (const peer of world.peers.values()) peer.vanish();
   await letTimePass(awayMs, "the outside systems are away");
   for (const peer of world.peers.values()) await peer.comeBack();
   world.publishAddresses();
+  await letTimePass(noticedAfterMs - awayMs, "the silent connections are noticed");
+  await world.placeOrders();
+  // The clocks are not hurried, so that the time is that of a real network.
+  await world.judgeOutputs(0);
+  const tookMs = Math.round(performance.now() - startMs);
+  if (tookMs > continuedAfterMsMax) world.faults.set("network", `the work has continued only after ${tookMs} ms`);
 }
 
 async function forgetIdleConnections(world: World): Promise<void> {
