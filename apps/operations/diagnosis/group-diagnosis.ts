@@ -92,7 +92,8 @@ export async function diagnoseGroups(
   const seconds = Math.max(1, performance.now() - startedMs) / 1000;
   const waitingByGroup = await waitingIn(times, after, agesReadMax);
   return sideBySide(groups.entries(), ([at, { groupId, state, type }]) => {
-    const [first, second] = [before[at]!, after[at]!];
+    const first = before[at]!;
+    const second = after[at]!;
     const error = first.error ?? second.error;
     if (error !== null) throw error;
     const old = new Map(first.positions.map((one) => [nameOf(one), one]));

@@ -13,7 +13,9 @@ import { freePort } from "../../compat/runner/process.ts";
 export type DistantCluster = Awaited<ReturnType<typeof startDistantCluster>>;
 
 export async function startDistantCluster(roundTripMs: number) {
-  const [near, far, controller] = [await freePort(), await freePort(), await freePort()];
+  const near = await freePort();
+  const far = await freePort();
+  const controller = await freePort();
   const folder = mkdtempSync(join(tmpdir(), "blumfeld-distance-"));
   const peer = await DistantPeer.start(far);
   const settings = [
