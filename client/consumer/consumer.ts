@@ -465,14 +465,8 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
     const options = withRedelivery(joined, this.#group, this.#cluster, this.#set);
     if (options.transaction !== undefined) await this.#runInTransactions(options);
     else if (options.database !== undefined) {
-      const stored = new DatabaseRun(
-        options,
-        this.#given,
-        this.#options,
-        this.#cluster,
-        this.#set,
-        (partition) => void this.#group?.committer.noteWait(partition),
-      );
+      const onWait = (partition: AssignedPartition) => void this.#group?.committer.noteWait(partition);
+      const stored = new DatabaseRun(options, this.#given, this.#options, this.#cluster, this.#set, onWait);
       await this.#run(stored.options, () => stored.open(), stored).finally(() => stored.close());
     } else await this.#run(options, async () => {});
     // A handler's own call of `close` has not waited, so the program learns here that the consumer is closed.
@@ -541,8 +535,7 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
 
   /** The offsets after all messages that the program has got or, during `run`, after those whose handlers are done. */
   #processed(): CommittedOffset[] {
-    const isRunning = this.#runner !== null;
-    return this.#set.offsetsOf(this.#set.all, ({ tracker }) => (isRunning ? tracker.committable : tracker.position));
+    return this.#set.offsetsOf(this.#set.all, ({ tracker }) => (this.#runner ? tracker.committable : tracker.position));
   }
 
   #copiesOf(group: GroupSession): WorkerOffsets {

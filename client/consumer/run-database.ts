@@ -2,7 +2,7 @@
 // the database. The move comes last and fails if anyone else has moved it, so a stalled member commits nothing, and holds
 // no lock on the position. The group's offsets are still committed, but only show the lag.
 
-import { idleTransactionMsMax, outageDelayMs, uuidZero } from "@blumfeld/core/base";
+import { backoffMs, idleTransactionMsMax, outageDelayMs, uuidZero } from "@blumfeld/core/base";
 import { continuedOffset, redeliveryTopic } from "@blumfeld/core/model";
 import { clientError, KafkaError } from "../base/errors.ts";
 import { thrownMessage } from "../base/thrown.ts";
@@ -59,7 +59,7 @@ function isPassing(error: unknown): boolean {
   return state === null ? !(error instanceof TypeError) : passingStates.test(state);
 }
 
-const idleDoublingsMax = 5;
+const longestIdleMs = 32 * idleTransactionMsMax;
 const pruningIntervalMs = 3_600_000;
 /** Allows for clocks that differ, and for the time between the note of a failure and its copy. */
 const pruningMarginMs = 86_400_000;
@@ -266,7 +266,7 @@ export class DatabaseRun {
       return position;
     };
     // A handler that blocks the event loop sends no pings, so each further attempt gets more time.
-    const idleMsMax = idleTransactionMsMax * 2 ** Math.min(waits, idleDoublingsMax);
+    const idleMsMax = backoffMs(idleTransactionMsMax, longestIdleMs, waits);
     this.#known.set(partition, await this.#withTables(workAndMove, partition, idleMsMax));
   }
 

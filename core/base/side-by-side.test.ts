@@ -1,4 +1,4 @@
-import { setTimeout as delay } from "node:timers/promises";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { type CallBounds, readAhead, sideBySide } from "./side-by-side.ts";
 
@@ -8,7 +8,8 @@ function newCalls(failing: readonly number[] = []) {
   async function call(item: number): Promise<number> {
     seen.open += item;
     seen.openMax = Math.max(seen.openMax, seen.open);
-    await delay(Math.max(0, 12 - 3 * seen.started.push(item)));
+    const turnCount = Math.max(1, 12 - 3 * seen.started.push(item));
+    for (let turn = 0; turn < turnCount; turn++) await nextTurn();
     seen.open -= item;
     if (failing.includes(item)) throw new Error(`no ${item}`);
     return -item;

@@ -18,6 +18,7 @@ export const otherConstants: Readonly<Record<string, string>> = {
   "broker/handlers/88-streams-group-heartbeat.ts taskOffsetIntervalMs": ofClients,
   "broker/replication/cleaned-offsets.ts askIntervalMsMax": "it bounds log.cleaner.backoff.ms, which follows the pace",
   "broker/telemetry/client-telemetry.ts pushIntervalMsDefault": ofClients,
+  "core/base/silence.ts silenceMs": keepAlive,
   "core/controller/decide/client-metrics-settings.ts intervalMsMax": ofClients,
   "core/model/cluster-role.ts roleCheckMs": "role-watch.ts passes it through housekeepingMs",
   "platform/sql/failover/failover.ts graceMs": once,

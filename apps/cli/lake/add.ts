@@ -8,8 +8,8 @@ import { clientOptionsOf, withAdmin } from "@blumfeld/terminal/connection/connec
 import { parsePairs } from "@blumfeld/terminal/connection/flags";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
+import { warningLine } from "../base/warning-line.ts";
 import { clientOf } from "../connect/worker-flags.ts";
-import { warningLine } from "../project/plan-text.ts";
 import { registryOf } from "../schema/registry-connection.ts";
 import { withFormerOfTopic } from "./former-options.ts";
 import { keyedTableOptions } from "./keyed-table.ts";

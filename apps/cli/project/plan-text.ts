@@ -1,4 +1,5 @@
 // Prints the changes of `blum plan` and `blum apply`.
+
 import { counted } from "@blumfeld/core/base";
 import type { Leftover } from "@blumfeld/operations/desired/leftovers";
 import type { PlannedChange } from "@blumfeld/operations/desired/planned-change";
@@ -6,13 +7,12 @@ import { colors } from "@blumfeld/terminal/colors";
 import type { ConnectionFlags } from "@blumfeld/terminal/connection/connection";
 import { type CliIo, report } from "@blumfeld/terminal/io";
 import { plainText } from "@blumfeld/terminal/plain-text";
+import { warningLine } from "../base/warning-line.ts";
 
 const signs = { create: colors.green("+"), change: colors.yellow("~"), delete: colors.red("-") } as const;
 
 export const shownChanges = (changes: readonly PlannedChange[]): PlannedChange[] =>
   changes.filter(({ isUnchanged }) => isUnchanged !== true);
-
-export const warningLine = (warning: string): string => `${colors.yellow("warning:")} ${plainText(warning)}\n`;
 
 function changeText({ action, details, kind, name, obstacle, warnings = [] }: PlannedChange): string {
   const rest = details.length === 0 ? "" : `  ${details.join(", ")}`;

@@ -1,5 +1,6 @@
 // Plans a whole project, and carries the plan out. Nothing is remembered between runs: each plan is the difference
 // between the files and the servers, so the next run finishes one that was interrupted.
+
 import type { Admin } from "@blumfeld/client";
 import { groupBy } from "@blumfeld/core/base";
 import { aclChanges, quotaChanges, userChanges } from "@blumfeld/operations/desired/access-changes";
@@ -12,8 +13,9 @@ import { topicChanges } from "@blumfeld/operations/desired/topic-changes";
 import { validated } from "@blumfeld/operations/desired/validation";
 import { withAdmin } from "@blumfeld/terminal/connection/connection";
 import { CliFailure } from "@blumfeld/terminal/failure";
+import { warningLine } from "../base/warning-line.ts";
 import { failureText } from "./obstacle.ts";
-import { printChanges, shownChanges, warningLine } from "./plan-text.ts";
+import { printChanges, shownChanges } from "./plan-text.ts";
 import type { Planning } from "./project.ts";
 
 /** The code for the services is large, so it is not loaded with the command line. */

@@ -12,6 +12,11 @@ import { recordSchema, shopFiles, writeFiles } from "./test-support/shop-files.t
 
 const slow = { timeout: 180_000 };
 const matches = { code: 0, out: "the cluster matches the file\n" };
+/** For a file that omits what earlier tests have made. */
+const matchesWithLeftovers = {
+  code: 0,
+  out: expect.stringMatching(/\nthe cluster matches the file, and also has what is marked with \?\n$/),
+};
 let start: SecureStart;
 
 async function blum(...args: string[]) {
@@ -92,7 +97,7 @@ test("an incompatible schema is refused, and a drop needs --yes", async () => {
   };
   expect((await run("apply", edits)).error).toContain("--yes");
   expect((await run("apply", edits, "--yes")).out).toContain("2 changes made");
-  expect(await run("apply", edits)).toMatchObject(matches);
+  expect(await run("apply", edits)).toMatchObject(matchesWithLeftovers);
 });
 
 test("entries that would undo each other are refused, and so is a relay's invalid URL", async () => {
@@ -207,7 +212,7 @@ INSERT INTO shop_out WITH (QUERY_ID='shop_feed') SELECT id FROM shop_in;`;
   expect(error).toContain("blum ksql rebuild");
   await expect.poll(async () => (await run("plan", files)).out, patiently).toMatch(/SHOP_COUNTS\w* has failed/);
   expect(await blum(.../`blum (ksql rebuild .*?)`/.exec(error)![1]!.split(" "))).toMatchObject({ code: 0 });
-  expect(await run("apply", files)).toMatchObject(matches);
+  expect(await run("apply", files)).toMatchObject(matchesWithLeftovers);
 
   const { out } = await blum(..."topic repartition shop_in shop_next -p 1 --finish --quiet-seconds 0".split(" "));
   expect(out).toMatch(/Only then start the producers.*TERMINATE SHOP_FEED/s);

@@ -2,12 +2,12 @@
 import type { ListedQuery } from "@blumfeld/ksql/client";
 import { type ListedJob, listJobs } from "@blumfeld/sql/client";
 import { calledServices, serviceAddress } from "@blumfeld/terminal/connection/service-address";
+import { warningLine } from "../base/warning-line.ts";
 import { clientOf as workerOf } from "../connect/worker-flags.ts";
 import { execute, clientOf as serverOf } from "../ksql/named-query.ts";
 import { gatewayOf } from "../sql/gateway-address.ts";
 import type { ScriptStep } from "../sql/script-plan.ts";
 import { failureText } from "./obstacle.ts";
-import { warningLine } from "./plan-text.ts";
 import { type Planning, servicesOf } from "./project.ts";
 
 interface ListedConnector {

@@ -286,14 +286,14 @@ class PostgresqlSession implements Session {
       ]);
       const columns = columnsOf(fields, await this.#requiredPlaces(fields));
       let isAtEnd = false;
-      const fetch = async (max: number): Promise<SqlValue[][]> => {
+      const nextRows = async (max: number): Promise<SqlValue[][]> => {
         const rows = isAtEnd ? [] : (await this.#rows(`FETCH ${Math.trunc(max)} FROM records`)).rows;
         isAtEnd = rows.length < Math.trunc(max);
         return rows;
       };
       return {
         columns,
-        next: async (max) => converted(await fetch(max), columns, this.#moneyDigits),
+        next: async (max) => converted(await nextRows(max), columns, this.#moneyDigits),
         close: async () => void (await this.#query("ROLLBACK")),
       };
     } catch (error) {

@@ -63,7 +63,8 @@ export class GrowthOrder {
    */
   onOpened(place: TopicPartitionInput, parentCount: number | null): void {
     const { host, notes } = this.#options;
-    const [countNote, timeNote] = [`parents/${splitName(place)}`, `added/${splitName(place)}`];
+    const countNote = `parents/${splitName(place)}`;
+    const timeNote = `added/${splitName(place)}`;
     const mark = { parentCount: notes?.get(countNote) ?? parentCount ?? 0, timeMs: notes?.get(timeNote) ?? host.now() };
     if (mark.parentCount === 0) return;
     notes?.set(countNote, mark.parentCount);

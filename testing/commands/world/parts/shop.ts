@@ -25,7 +25,8 @@ async function startDatabase(world: World) {
   world.atEnd(() => client[Symbol.asyncDispose]());
   const proxy = await ListenerProxy.listen(await freePort(), server.port);
   world.atEnd(() => proxy.close());
-  const [ofRelay, ofWorkers] = [await world.namedPeer(proxy.port), await world.namedPeer(server.port)];
+  const ofRelay = await world.namedPeer(proxy.port);
+  const ofWorkers = await world.namedPeer(server.port);
   const url = `postgresql://shop:secret@${ofWorkers.host}:${ofWorkers.port}/shop`;
   return { client, proxy, relayAddress: `${ofRelay.host}:${ofRelay.port}`, url };
 }
