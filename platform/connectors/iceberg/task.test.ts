@@ -406,3 +406,22 @@ test("tables are committed side by side, and each has its records once after one
   await worker.catchUp();
   expect([await lab.ids("a.x"), await lab.ids("a.y")]).toEqual([[1], [1]]);
 });
+
+test("a table with other offsets rewinds the task, also if the commit of another one fails", async () => {
+  const lab = new SinkLab();
+  const worker = await lab.start(routed);
+  lab.produce({ id: 1, to: "both" });
+  await worker.commit();
+  const successor = await lab.start(routed);
+  lab.produce({ id: 2, to: "y" });
+  await successor.commit();
+  lab.produce({ id: 3, to: "both" });
+  lab.before(/^commit a.x/, outage);
+  await expect(worker.commit()).rejects.toThrow(RetriableError);
+  expect(await lab.requestsOf(() => worker.put(), /^commit/)).toEqual([]);
+  await worker.catchUp();
+  expect([await lab.ids("a.x"), await lab.ids("a.y")]).toEqual([
+    [1, 3],
+    [1, 2, 3],
+  ]);
+});

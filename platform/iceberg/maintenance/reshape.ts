@@ -1,6 +1,6 @@
 // Gives a table a schema that Iceberg's evolution does not allow, such as a string where an integer was. Such a column
 // gets a new id, and all rows are written again. One commit has the schema and the files, so nobody sees half of it.
-import { assert } from "@blumfeld/core/base";
+import { assert, sideBySide } from "@blumfeld/core/base";
 import { readRows } from "../files/file-reader.ts";
 import { FileWriter } from "../files/file-writer.ts";
 import type { ContentFile } from "../files/manifest.ts";
@@ -55,18 +55,22 @@ export async function reshape(table: Table, plan: (metadata: TableMetadata) => R
       const reshaping = plan(view.metadata);
       if (reshaping === null || !hasOnlyMain(view) || totalsOf(view.metadata).rows > reshapedRowsMax) return null;
       const live = await view.files();
-      const files: ContentFile[] = [];
-      for (const file of live.data.values()) {
-        if (live.mayHaveEqualityDeletes(file)) return null;
+      const inputs = [...live.data.values()];
+      if (inputs.some((file) => live.mayHaveEqualityDeletes(file))) return null;
+      let isConvertible = true;
+      const copyOnce = async (file: LiveFile): Promise<ContentFile[]> => {
+        if (!isConvertible) return [];
         const deletes = live.deletes(file);
         // A copy from an earlier attempt is still right if the schema, the file and its delete files are the same.
         const copyKey = [view.schema["schema-id"], ...[file, ...deletes].map((one) => one.file_path)].join();
         const copy = copies.has(copyKey) ? copies.get(copyKey) : await copyOf(view, file, deletes, reshaping);
         // Undefined means that a row cannot be converted, and null that the file has no rows left.
-        if (copy === undefined) return null;
-        copies.set(copyKey, copy);
-        if (copy !== null) files.push(copy);
-      }
+        if (copy === undefined) isConvertible = false;
+        else copies.set(copyKey, copy);
+        return copy ? [copy] : [];
+      };
+      const files = (await sideBySide(inputs, copyOnce, { bytesOf: decodedBytesOf })).flat();
+      if (!isConvertible) return null;
       // The table notes this snapshot's sequence number, so that a rollback to before it can be recognized.
       const properties = { [reshapedProperty]: String(view.metadata["last-sequence-number"] + 1) };
       const { schema } = reshaping;
@@ -82,6 +86,9 @@ export async function reshape(table: Table, plan: (metadata: TableMetadata) => R
     if (!intent.isInDoubt) await table.view.discard(written.filter((location) => !usedByLastAttempt.has(location)));
   }
 }
+
+/** About how much memory a file's rows take as JavaScript values. A column of one value compresses to almost nothing. */
+const decodedBytesOf = (file: LiveFile): number => 20 * file.file_size_in_bytes + 200 * file.record_count;
 
 /**
  * Writes a file's rows in the new schema. Resolves with null if it has no rows left, and with undefined if one cannot
