@@ -25,7 +25,8 @@ export class Expiry {
   /** Does nothing while a deletion runs. So name a generation again and again, until `onRemoved` is called for it. */
   begin(generations: readonly number[]): void {
     if (this.#unexpected !== null) throw this.#unexpected.error;
-    if (this.#running !== null || (generations.length === 0 && !this.hasLeftovers)) return;
+    if (this.#parts.signal.aborted || this.#running !== null || (generations.length === 0 && !this.hasLeftovers))
+      return;
     this.#running = this.#remove(generations)
       .catch((error: unknown) => {
         if (error instanceof StoreFailure) this.#parts.onFailure(error);
