@@ -174,7 +174,19 @@ export class PartitionSet {
         } else if (!partition.hasData) this.#ready.delete(partition);
       }
     }
+    if (this.fetcher.bufferedBytes >= this.#options.bufferBytes) this.#makeRoom();
     return null;
+  }
+
+  /** Records that the program cannot take must not fill the buffer, or nothing would be fetched for the other partitions. */
+  #makeRoom(): void {
+    const { clock, options } = this.#cluster.context;
+    for (const partition of this.#ready) {
+      if (!partition.isPaused && partition.position !== partition.loopEnd) continue;
+      this.fetcher.freed(partition.refetch());
+      partition.notBeforeMs = clock.monotonicMs() + options.retryBackoffMs;
+      this.#ready.delete(partition);
+    }
   }
 
   /**

@@ -41,6 +41,31 @@ test("a poll ends after 32 MiB", async () => {
   expect([await fixture.poll(consumer), await fixture.poll(consumer)]).toEqual([[0, 1], [2]]);
 });
 
+describe("a full buffer", () => {
+  function readerOfBoth(): Consumer {
+    const consumer = reader({ bufferBytes: 1 });
+    fixture.fill(1, 2);
+    consumer.assign([orders0, orders1]);
+    return consumer;
+  }
+
+  test("is not kept by a partition that has reached the loop's end", async () => {
+    const offsets = await fixture.until(collect(readerOfBoth(), { until: "end" }));
+    expect(offsets).toHaveLength(12);
+  });
+
+  test("is not kept by a paused partition", async () => {
+    const consumer = readerOfBoth();
+    const messages = consumer.messages();
+    const first = (await fixture.until(messages.next())).value!;
+    consumer.pause([first]);
+    expect((await fixture.until(messages.next())).value!.partition).toBe(1 - first.partition);
+    consumer.resume([first]);
+    consumer.pause([{ topic: first.topic, partition: 1 - first.partition }]);
+    expect((await fixture.until(messages.next())).value).toMatchObject({ partition: first.partition, offset: 1 });
+  });
+});
+
 describe.each([undefined, "g"])("assign with the group id %s", (groupId) => {
   test("keeps the position of a partition that stays, and forgets that of one that goes", async () => {
     fixture.fill(1, 2);
