@@ -47,6 +47,8 @@ export const usage = `npm run check -- bench [MEASURE…] [options]
                     sql: the queries of the nexmark benchmark on a topic, and the wait for a first row; one by name too: sql-q4, sql-first-row,
                     sql-state: a job with more state than memory; sql-checkpoint: the memory and the pauses of a large checkpoint,
                     sizes: large tables with a heap of 256 MB; one by name too: sizes-table, sizes-hop, sizes-lake, sizes-queue,
+                    distance: work with a distant database, bucket and broker, and with peers that vanish; one by name too:
+                    distance-look-ups, distance-restore, distance-commands, distance-vanished,
                     live-table: reading a table by its name, after few and after many updates,
                     state: the state store on disk by itself, with ten million keys; state-large: with a hundred million,
                     streams: applications of Kafka Streams' API; one by name too: streams-filter, streams-count, streams-windows, streams-join,

@@ -177,6 +177,14 @@ the CPU time for a row allows.`,
     labelOf: allFigures,
   },
   {
+    title: "Distant peers",
+    names: /^distance-/,
+    text: `A round trip takes 2 ms to the database, 50 ms to the bucket, and 80 ms from the command line to the broker. A database
+that [vanishes](network.md) drops all packets, and its name leads to another address. All settings are the defaults,
+except for the backup's interval and retention.`,
+    labelOf: allFigures,
+  },
+  {
     title: "Pull queries",
     names: /^ksql-pull$/,
     measures: /^ksql$/,
