@@ -103,6 +103,7 @@ export class RemoteRecords {
       if (range.endPiece > endPiece) continue;
       this.awaited.delete(range);
       this.others.add(range);
+      this.makeRoom(range);
     }
   }
 

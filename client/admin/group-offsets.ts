@@ -23,12 +23,27 @@ export async function listOffsetsOfGroups(
   options: CallOptions,
 ): Promise<OffsetsOfGroup[]> {
   const results = new Map<string, OffsetsOfGroup>();
-  const coordinators = await findCoordinators(calls, groupIds, options);
-  for (const [groupId, found] of coordinators)
-    if (found instanceof KafkaError) results.set(groupId, failed(groupId, found));
-  await sideBySide(batchesOf(coordinators), async ({ groupIds: some, nodeId }) => {
-    const ask = () => askCoordinator(calls, nodeId, some, options);
-    for (const result of await orOlder(ask, () => singly(calls, some, options))) results.set(result.groupId, result);
+  let open = groupIds;
+  // A coordinator that cannot be reached may be replaced, so each attempt looks for them again.
+  const attempt = async (): Promise<void> => {
+    const coordinators = await findCoordinators(calls, open, options);
+    for (const [groupId, found] of coordinators)
+      if (found instanceof KafkaError) results.set(groupId, failed(groupId, found));
+    const unreached: OffsetsOfGroup[] = [];
+    await sideBySide(batchesOf(coordinators), async ({ groupIds: some, nodeId }) => {
+      const ask = () => askCoordinator(calls, nodeId, some, options);
+      const found = await orOlder(ask, () => singly(calls, some, options)).catch((error: unknown) => {
+        const failures = some.map((groupId) => failed(groupId, asOutcome(error)));
+        if (asOutcome(error).retriable) unreached.push(...failures);
+        return failures;
+      });
+      for (const result of found) results.set(result.groupId, result);
+    });
+    open = unreached.map(({ groupId }) => groupId);
+    if (unreached.length > 0) throw unreached[0]!.error;
+  };
+  await calls.cluster.retrying(attempt, { signal: options.signal, timeoutMs: options.timeoutMs }).catch((error) => {
+    if (results.size === 0 || !(error instanceof KafkaError)) throw error;
   });
   const missing = (groupId: string): OffsetsOfGroup =>
     failed(groupId, clientError("COORDINATOR_NOT_AVAILABLE", `the brokers' responses do not contain group ${groupId}`));
@@ -43,19 +58,15 @@ async function askCoordinator(
 ): Promise<OffsetsOfGroup[]> {
   const body = { groups: groupIds.map((groupId) => ({ groupId, topics: null })), requireStable: false };
   const versions = { versionMin: versionWithGroups, versionMax: offsetFetchVersionWithNames };
-  try {
-    const answer = await calls.broker(nodeId, ApiKey.OffsetFetch, body, { ...options, ...versions }, (all) =>
-      throwCode(all.errorCode, `offsets of the groups of broker ${nodeId}`),
-    );
-    return answer.groups.map((group) => ({
-      groupId: group.groupId,
-      offsets: group.errorCode === 0 ? offsetsIn(group) : [],
-      error: itemError(group.errorCode, `offsets of group ${group.groupId}`),
-    }));
-  } catch (error) {
-    if (!(error instanceof KafkaError) || error.code === "UNSUPPORTED_VERSION") throw error;
-    return groupIds.map((groupId) => failed(groupId, error));
-  }
+  const form = { ...options, ...versions, isSentOnce: true };
+  const answer = await calls.broker(nodeId, ApiKey.OffsetFetch, body, form, (all) =>
+    throwCode(all.errorCode, `offsets of the groups of broker ${nodeId}`),
+  );
+  return answer.groups.map((group) => ({
+    groupId: group.groupId,
+    offsets: group.errorCode === 0 ? offsetsIn(group) : [],
+    error: itemError(group.errorCode, `offsets of group ${group.groupId}`),
+  }));
 }
 
 function singly(calls: AdminCalls, groupIds: readonly string[], options: CallOptions): Promise<OffsetsOfGroup[]> {

@@ -49,7 +49,7 @@ import {
 import { Reading, type ReadOptions } from "./reading.ts";
 import { Runner } from "./run.ts";
 import { newWorkerOffsets } from "./run-copies.ts";
-import { DatabaseRun } from "./run-database.ts";
+import { DatabaseRun, type OnWait } from "./run-database.ts";
 import {
   checkRunOptions,
   type DatabaseRunOptions,
@@ -465,7 +465,7 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
     const options = withRedelivery(joined, this.#group, this.#cluster, this.#set);
     if (options.transaction !== undefined) await this.#runInTransactions(options);
     else if (options.database !== undefined) {
-      const onWait = (partition: AssignedPartition) => void this.#group?.committer.noteWait(partition);
+      const onWait: OnWait = (partition, isWaiting) => void this.#group?.committer.noteWait(partition, isWaiting);
       const stored = new DatabaseRun(options, this.#given, this.#options, this.#cluster, this.#set, onWait);
       await this.#run(stored.options, () => stored.open(), stored).finally(() => stored.close());
     } else await this.#run(options, async () => {});

@@ -60,6 +60,8 @@ function isPassing(error: unknown): boolean {
 }
 
 const longestIdleMs = 32 * idleTransactionMsMax;
+
+export type OnWait = (partition: AssignedPartition, isWaiting: boolean) => void;
 const pruningIntervalMs = 3_600_000;
 /** Allows for clocks that differ, and for the time between the note of a failure and its copy. */
 const pruningMarginMs = 86_400_000;
@@ -84,7 +86,9 @@ export class DatabaseRun {
   readonly #client: ClientOptions;
   readonly #transactions: WatchedTransactions;
   /** Tells the group that a partition waits for the database. */
-  readonly #onWait: (partition: AssignedPartition) => void;
+  readonly #onWait: OnWait;
+  /** The partitions whose commits may say that they wait. */
+  readonly #noted = new WeakSet<AssignedPartition>();
   #prunedMs = Number.NEGATIVE_INFINITY;
 
   constructor(
@@ -93,7 +97,7 @@ export class DatabaseRun {
     consumer: ResolvedConsumerOptions,
     cluster: ClusterClient,
     partitions: PartitionSet,
-    onWait: (partition: AssignedPartition) => void = () => {},
+    onWait: OnWait = () => {},
   ) {
     const invalid = (why: string) => clientError("CLIENT_INVALID_OPTION", `run with the option database ${why}`);
     const { database, orderBy = "partition" } = given;
@@ -283,6 +287,7 @@ export class DatabaseRun {
       // The handler may have failed because another member has handled the message, or because the database is down.
       const stored = await this.#positionBefore(call);
       if (stored === null) return "skip";
+      if (this.#noted.delete(call.partition)) this.#onWait(call.partition, false);
       // A copy may be written twice, so the message is noted first. The new version fences those who missed the note.
       const { identity } = call;
       if (identity !== null) await this.#move(call, stored, stored, (tables) => tables.addFailure(identity));
@@ -331,7 +336,9 @@ export class DatabaseRun {
   #warn(waiting: AssignedPartition | undefined, error: unknown): void {
     const fields = { topic: waiting?.topic, partition: waiting?.partition, error: thrownMessage(error) };
     this.#cluster.context.programLogger.warn(fields, "the database is unavailable, so a partition waits for it");
-    if (waiting !== undefined) this.#onWait(waiting);
+    if (waiting === undefined) return;
+    this.#noted.add(waiting);
+    this.#onWait(waiting, true);
   }
 
   #withTables<Result>(

@@ -15,8 +15,10 @@ export interface Database<Transaction> {
 export interface PoolAccess {
   /** The server's host and port, for messages. */
   address(): string;
-  /** Runs a statement on a new connection, since those of the pool may all be dead or busy. */
-  ask(text: string, values: readonly string[], timeoutMs: number): Promise<readonly unknown[]>;
+  /** Whether somebody waits for a connection of the pool. */
+  hasWaiters(): boolean;
+  /** Runs statements on a new connection, since those of the pool may all be dead or busy. Returns the rows of the last. */
+  ask(text: string, timeoutMs: number): Promise<readonly unknown[]>;
   /** Like `Database.transaction`. It sends the statement `first` with BEGIN, and passes on how to close the connection. */
   transaction?<Result>(work: (transaction: unknown) => Promise<Result>, opening: Opening): Promise<Result>;
 }
@@ -92,7 +94,7 @@ export function pgDatabase<Client extends PgClient>(
         onBroken();
         release();
       });
-      await client.query(opening === undefined ? "BEGIN" : `BEGIN; ${opening.first}`);
+      await client.query(opening?.first ? `BEGIN; ${opening.first}` : "BEGIN");
       const result = await work(client);
       const { command } = await client.query("COMMIT");
       if (command === "COMMIT") return result;
@@ -116,6 +118,7 @@ export function pgDatabase<Client extends PgClient>(
 
 interface PoolParts {
   readonly options?: object;
+  readonly waitingCount?: number;
   readonly Client?: new (
     options: object,
   ) => Omit<PgClient, "release"> & { host: string; port: number; connect(): Promise<unknown>; end(): Promise<void> };
@@ -135,7 +138,8 @@ function withPool<Transaction>(
       const { host, port } = new Client(options);
       return `${host}:${port}`;
     },
-    async ask(text, values, timeoutMs) {
+    hasWaiters: () => ((pool as PoolParts).waitingCount ?? 0) > 0,
+    async ask(text, timeoutMs) {
       // The pool's password is not enumerable.
       const login = { ...options, ...("password" in options && { password: options.password }) };
       const client = new Client({ ...login, connectionTimeoutMillis: timeoutMs, query_timeout: timeoutMs });
@@ -143,7 +147,7 @@ function withPool<Transaction>(
       client.on("error", () => {});
       try {
         await client.connect();
-        return (await client.query(text, [...values])).rows;
+        return [await client.query(text)].flat().at(-1)!.rows;
       } finally {
         client.end().catch(() => {});
       }

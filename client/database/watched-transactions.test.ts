@@ -8,12 +8,13 @@ import { DatabaseSilent, WatchedTransactions } from "./watched-transactions.ts";
 const workMs = 100_000;
 
 /** `oldest` gives the age in seconds of the oldest working transaction, or null if the question gets no answer. */
-async function outcomeOf(answersPings: boolean, oldest: (seconds: number) => number | null) {
+async function outcomeOf(answersPings: boolean, oldest: (seconds: number) => number | null, ownLimit = "0") {
   const time = new VirtualTime();
   const timers = time.timersOf({ isAlive: true });
   const startMs = time.monotonicMs();
   const seconds = (): number => Math.round((time.monotonicMs() - startMs) / 1000);
-  const seen = { pings: 0, reports: 0, commits: 0, first: "" };
+  const seen = { pings: 0, reports: 0, commits: 0, limit: "" };
+  let showCount = 0;
   const never = new Promise<never>(() => {});
   const working = sleep(timers, workMs);
   const database: Database<string> = {
@@ -23,9 +24,10 @@ async function outcomeOf(answersPings: boolean, oldest: (seconds: number) => num
       return result;
     },
     async query(_, text) {
-      seen.first ||= text;
+      if (text.startsWith("SET LOCAL idle")) seen.limit = text;
+      if (text.startsWith("SHOW") && showCount++ === 0) return [{ limit: ownLimit }];
       if (text.includes("pg_stat_activity")) return oldest(seconds()) === null ? never : [{ age: oldest(seconds()) }];
-      if (text === "SELECT 1" && ++seen.pings && !answersPings) await working;
+      if (text.startsWith("SHOW") && ++seen.pings && !answersPings) await working;
       return [];
     },
   };
@@ -38,8 +40,13 @@ async function outcomeOf(answersPings: boolean, oldest: (seconds: number) => num
 }
 
 test("a slow handler keeps its transaction open with pings", async () => {
-  const first = expect.stringMatching(/idle_in_transaction_session_timeout', '60000', true\) WHERE/);
-  expect(await outcomeOf(true, () => 0)).toEqual({ outcome: "done", pings: 9, reports: 0, commits: 1, first });
+  const limit = "SET LOCAL idle_in_transaction_session_timeout = 60000";
+  expect(await outcomeOf(true, () => 0)).toEqual({ outcome: "done", pings: 9, reports: 0, commits: 1, limit });
+});
+
+test("the user's own limit is neither replaced nor defeated by pings", async () => {
+  const outcome = await outcomeOf(true, (seconds) => seconds, "5min");
+  expect(outcome).toEqual({ outcome: "done", pings: 0, reports: 0, commits: 1, limit: "" });
 });
 
 test("a statement that waits for a lock is left alone", async () => {

@@ -12,14 +12,20 @@ export interface TransactionWatch {
   onSilent(error: DatabaseSilent): void;
 }
 
-const idleSetting = "'idle_in_transaction_session_timeout'";
-const limitIdling = (ms: number): string =>
-  `SELECT set_config(${idleSetting}, '${ms}', true) WHERE current_setting(${idleSetting}) = '0'`;
+// SHOW and SET take no snapshot, so the program can still choose its isolation level after them.
+const idleSetting = "idle_in_transaction_session_timeout";
+const showLimit = `SHOW ${idleSetting}`;
+
+/** A login that has a default role would not see what its own sessions do. */
+const asLogin = "SET LOCAL ROLE NONE";
 
 /** No id names the session, because asking for it would cost every transaction a round trip. Its age has to do. */
-const oldestWorkQuery = `SELECT max(CASE state WHEN 'disabled' THEN 1e9 ELSE extract(epoch FROM clock_timestamp() - xact_start) END)::text AS age
+const oldestWorkQuery = (states: string): string =>
+  `SELECT max(CASE state WHEN 'disabled' THEN 1e9 ELSE extract(epoch FROM clock_timestamp() - xact_start) END)::text AS age
   FROM pg_stat_activity WHERE usename = session_user AND backend_type = 'client backend' AND pid <> pg_backend_pid()
-  AND state IN ('active', 'disabled') AND wait_event IS DISTINCT FROM 'ClientRead'`;
+  AND state IN (${states})`;
+const workingStates = "'active', 'disabled'";
+const openStates = `${workingStates}, 'idle in transaction', 'idle in transaction (aborted)'`;
 
 interface Ports {
   readonly clock: Pick<Clock, "monotonicMs">;
@@ -45,6 +51,8 @@ export class WatchedTransactions {
   readonly #ports: Ports;
   /** All transactions share a question, since one through the pool may keep a connection for minutes. */
   #question: Promise<number | null> | null = null;
+  /** Whether the user has set a limit for idle transactions. Pings would defeat it. Null until the first transaction. */
+  #hasOwnLimit: boolean | null = null;
 
   constructor(database: Database<unknown>, ports: Ports) {
     this.#database = database;
@@ -68,7 +76,7 @@ export class WatchedTransactions {
         ended = new AbortController();
         this.#watch(progress, watch, ended.signal).catch(reject);
       });
-      this.#transaction(work, progress, limitIdling(watch.idleMsMax))
+      this.#transaction(work, progress, watch.idleMsMax)
         .then(resolve, reject)
         .finally(() => {
           timer.cancel();
@@ -77,9 +85,11 @@ export class WatchedTransactions {
     });
   }
 
-  async #transaction<Result>(work: (transaction: unknown) => Promise<Result>, progress: Progress, first: string) {
+  async #transaction<Result>(work: (transaction: unknown) => Promise<Result>, progress: Progress, idleMsMax: number) {
     const database = this.#database;
     const own = this.#access?.transaction;
+    const limitIdling = `SET LOCAL ${idleSetting} = ${idleMsMax}`;
+    const first = own !== undefined && this.#hasOwnLimit === false ? limitIdling : "";
     const refuseIfAbandoned = (): void => {
       if (progress.isAbandoned) throw this.#silent();
     };
@@ -87,8 +97,11 @@ export class WatchedTransactions {
       refuseIfAbandoned();
       progress.begunMs = this.#ports.clock.monotonicMs();
       progress.signCount++;
-      if (own === undefined) await database.query(transaction, first, []);
-      progress.ping = () => database.query(transaction, "SELECT 1", []);
+      this.#hasOwnLimit ??= isLimited(await database.query(transaction, showLimit, []));
+      if (!this.#hasOwnLimit) {
+        if (first === "") await database.query(transaction, limitIdling, []);
+        progress.ping = () => database.query(transaction, showLimit, []);
+      }
       try {
         const result = await work(transaction);
         refuseIfAbandoned();
@@ -116,6 +129,9 @@ export class WatchedTransactions {
       if (pinging !== null) await within(timers, silenceMs / 2, pinging);
       if (progress.signCount !== signCount || signal.aborted) return true;
       const oldestMs = await this.#oldestWorkMs();
+      // The database is there, and all connections of the pool are in use.
+      const isQueued = progress.begunMs === null && progress.close === null && this.#access?.hasWaiters() === true;
+      if (oldestMs !== null && isQueued) return true;
       // The clocks of the two machines may run at slightly different speeds.
       if (oldestMs !== null && oldestMs >= 0.9 * ageMs) return true;
       if (!isReported && !signal.aborted) onSilent(this.#silent());
@@ -141,9 +157,14 @@ export class WatchedTransactions {
   /** The age of the oldest transaction of this user in which a statement runs. Null if the database cannot be asked. */
   #oldestWorkMs(): Promise<number | null> {
     const database = this.#database;
+    // Without pings, a slow handler's session is idle. If it is a lost one, the user's limit ends it.
+    const query = oldestWorkQuery(this.#hasOwnLimit === true ? openStates : workingStates);
     const ask = async () =>
-      this.#access?.ask(oldestWorkQuery, [], silenceMs) ??
-      database.transaction((transaction) => database.query(transaction, oldestWorkQuery, []));
+      this.#access?.ask(`${asLogin}; ${query}`, silenceMs) ??
+      database.transaction(async (transaction) => {
+        await database.query(transaction, asLogin, []);
+        return database.query(transaction, query, []);
+      });
     this.#question ??= within(this.#ports.timers, silenceMs, ask())
       .then(
         (rows) => (rows === timedOut ? null : 1000 * Number((rows[0] as { readonly age: string | null }).age ?? 0)),
@@ -159,3 +180,5 @@ export class WatchedTransactions {
     return new DatabaseSilent(`the database${this.#access ? ` at ${this.#access.address()}` : ""} does not answer`);
   }
 }
+
+const isLimited = ([row]: readonly unknown[]): boolean => (Object.values(row ?? {})[0] ?? "0") !== "0";

@@ -39,7 +39,7 @@ export class PositionDatabase implements Database<ModelTables> {
   }
 
   async query(tables: ModelTables, text: string, values: readonly (string | null)[]): Promise<unknown[]> {
-    if (text.startsWith("SELECT set_config")) return [];
+    if (text.includes("idle_in_transaction_session_timeout")) return [];
     this.#execute(text);
     const [id, place, epoch, from, version] = values.slice(3) as [string, string, string, string, string];
     const key = values.join(" ");

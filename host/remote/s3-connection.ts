@@ -30,7 +30,6 @@ export interface ListedObject {
 
 /** How many times a request is tried at most. */
 export const s3AttemptsMax = 4;
-const connectMsMax = 10_000;
 /** How long the server may send nothing before a request fails. */
 const silentMsMax = 60_000;
 export type S3Library = typeof import("@aws-sdk/client-s3");
@@ -93,7 +92,7 @@ export class S3Connection {
         // Older servers refuse requests with the checksums of the S3 library. All take Content-MD5: see `upload`.
         requestChecksumCalculation: "WHEN_REQUIRED",
         responseChecksumValidation: "WHEN_REQUIRED",
-        requestHandler: { connectionTimeout: connectMsMax, socketTimeout: silentMsMax, ...agents },
+        requestHandler: { socketTimeout: silentMsMax, ...agents },
       });
       return { library, client };
     });

@@ -98,9 +98,13 @@ async function nextTimestamps(
   behind: ReadonlyMap<string, Behind>,
 ): Promise<Map<string, number | null>> {
   const times = new WaitingTimes(admin);
-  await times.read([...behind.values()]);
+  const signal = AbortSignal.timeout(timeoutMsOf(flags));
+  await times.read([...behind.values()], signal).catch((error: unknown) => {
+    if (!signal.aborted) throw error;
+  });
   const rest = new Map([...behind].filter(([, place]) => !times.next(place)));
-  const timestamps = rest.size === 0 ? new Map<string, number | null>() : await timestampsAt(io, flags, rest);
+  const timestamps =
+    rest.size === 0 || signal.aborted ? new Map<string, number | null>() : await timestampsAt(io, flags, rest, signal);
   for (const [key, place] of behind) if (!rest.has(key)) timestamps.set(key, times.next(place)!.timeMs);
   return timestamps;
 }
@@ -113,6 +117,7 @@ async function timestampsAt(
   io: CliIo,
   flags: ConnectionFlags,
   behind: ReadonlyMap<string, Behind>,
+  signal: AbortSignal,
 ): Promise<Map<string, number | null>> {
   const { Consumer } = await import("@blumfeld/client");
   const consumer = new Consumer({
@@ -120,7 +125,6 @@ async function timestampsAt(
     autoOffsetReset: "earliest",
     partitionBytesMax,
   });
-  const signal = AbortSignal.timeout(timeoutMsOf(flags));
   const timestamps = new Map<string, number | null>();
   try {
     for (const round of roundsOf(behind)) {

@@ -9,6 +9,7 @@ import { parsePairs } from "@blumfeld/terminal/connection/flags";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
 import { warningLine } from "../base/warning-line.ts";
+import { despiteRebalances } from "../connect/despite-rebalances.ts";
 import { clientOf } from "../connect/worker-flags.ts";
 import { registryOf } from "../schema/registry-connection.ts";
 import { withFormerOfTopic } from "./former-options.ts";
@@ -169,7 +170,7 @@ export async function plannedSink(io: CliIo, topic: string, flags: AddFlags, sam
       const [deleted] = await withAdmin(io, flags, (admin) => admin.deleteGroups([`connect-${name}`]));
       if (deleted?.error && !/NOT_FOUND|AUTHORIZATION/.test(deleted.error.code)) throw deleted.error;
     }
-    await worker.call("PUT", `${pathOf(name)}/config`, connector.config);
+    await despiteRebalances(() => worker.call("PUT", `${pathOf(name)}/config`, connector.config));
   };
   // Changes of a database have their own positions, which decide their order.
   const needsOrder = former === null && !isChange && config["iceberg.tables.upsert-mode-enabled"] === "true";

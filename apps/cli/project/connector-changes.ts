@@ -1,4 +1,5 @@
 // Finds the connectors and outbox relays of a project that differ from those of the Connect worker.
+
 import {
   ConnectCallError,
   type ConnectClient,
@@ -17,6 +18,7 @@ import { withFullClasses } from "@blumfeld/operations/plugin-classes";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { configErrors, storeConnector, storedConfig } from "../connect/connector-calls.ts";
 import { readConnectorFile } from "../connect/connector-file.ts";
+import { despiteRebalances } from "../connect/despite-rebalances.ts";
 import { clientOf } from "../connect/worker-flags.ts";
 import { orObstacle } from "./obstacle.ts";
 import { type Planning, type Project, pathIn } from "./project.ts";
@@ -98,7 +100,7 @@ async function deletion(
   if (stored === null) return [];
   await worker.call("GET", `${pathOf(name)}?checkDelete=true`);
   tasks.count -= taskCountOf(stored);
-  const make = async (): Promise<void> => void (await worker.call("DELETE", pathOf(name)));
+  const make = (): Promise<void> => despiteRebalances(() => worker.call("DELETE", pathOf(name)));
   return [{ action: "delete", kind, name, details: ["its offsets stay"], ...besideOthers(make) }];
 }
 
@@ -145,7 +147,7 @@ export async function connectorDraft(worker: ConnectClient, kind: string, connec
     const errors = await configErrors(worker, connector, "it", taskCount);
     if (errors.length > 0) throw new CliFailure(errors.join("\n"));
     // The connectors that give up tasks come first, because the others may need that room in the budget.
-    const sent = besideOthers(async () => void (await storeConnector(worker, connector)), addedTasks < 0 ? 0 : 1);
+    const sent = besideOthers(() => despiteRebalances(() => storeConnector(worker, connector)), addedTasks < 0 ? 0 : 1);
     return stored === null
       ? [{ action: "create", kind, name, details: [], ...sent }]
       : [{ action: "change", kind, name, details: changed, ...sent }];

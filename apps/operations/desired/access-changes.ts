@@ -88,7 +88,8 @@ export async function userChanges(
   return [...wanted].flatMap(([name, user]): PlannedChange[] => {
     const has = there.get(name) ?? [];
     if (user === "absent") {
-      const sent = inBatch(userDeletions, { name, mechanisms: has.map(({ mechanism }) => mechanism) });
+      // New users come first, so that a failure cannot leave a cluster without its administrator.
+      const sent = inBatch(userDeletions, { name, mechanisms: has.map(({ mechanism }) => mechanism) }, 1);
       return has.length === 0 ? [] : [{ action: "delete", kind: "user", name, details: [], ...sent }];
     }
     const { mechanism, passwordVariable } = user;

@@ -32,3 +32,10 @@ test("a plan names its own project's topics, and the undeclared values of declar
   const [described] = await admin.describeConfigs([{ type: "topic", name: "orders" }]);
   expect(described!.entries.map(({ name }) => name)).not.toContain("blumfeld.project");
 });
+
+test("of two new topics whose names collide, the second has an obstacle", async () => {
+  await using cluster = await startCluster();
+  const { topics } = parseDesiredState("topics: { x.y: {}, x_y: {} }", "blum.yaml");
+  const obstacles = (await topicChanges(cluster.admin(), topics)).map(({ obstacle }) => obstacle);
+  expect(obstacles).toEqual([undefined, expect.stringContaining("collides with x.y")]);
+});

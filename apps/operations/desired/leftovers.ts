@@ -61,12 +61,18 @@ async function topicLeftovers(admin: Admin, { topics }: DesiredState, project: s
 export async function labelTopics(admin: Admin, { topics }: DesiredState, project: string): Promise<void> {
   const declared = [...topics].flatMap(([name, topic]) => (topic === "absent" ? [] : { type: "topic" as const, name }));
   if (declared.length === 0) return;
-  const described = await admin.describeConfigs(declared, { keys: [projectSetting] });
+  const described = await admin.describeConfigs(declared, { keys: [projectSetting] }).catch(noneIfFailed);
   const changes = [{ name: projectSetting, operation: "set", value: project } as const];
   const unlabelled = declared
-    .filter((_, at) => described[at]!.error === null && described[at]!.entries.every(({ value }) => !value))
+    .filter((_, at) => described[at]?.entries.some(({ name, value }) => name === projectSetting && !value))
     .map((resource) => ({ ...resource, changes }));
-  if (unlabelled.length > 0) await admin.alterConfigs(unlabelled);
+  if (unlabelled.length > 0) await admin.alterConfigs(unlabelled).catch(noneIfFailed);
+}
+
+/** The changes have been made by now, and the next apply labels what this one could not. */
+function noneIfFailed(error: unknown): [] {
+  if (error instanceof KafkaError) return [];
+  throw error;
 }
 
 /** A table's writer chooses these for its topic. */

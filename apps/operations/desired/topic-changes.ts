@@ -1,7 +1,7 @@
 // Finds the topics that have to be created, deleted or changed so that the cluster is in the desired state.
 
 import type { Admin, NewTopic, TopicDescription } from "@blumfeld/client";
-import { counted } from "@blumfeld/core/base";
+import { counted, groupBy } from "@blumfeld/core/base";
 import { followsSetting, projectSetting } from "@blumfeld/core/model";
 import { growTopics, warningsOfGrowths } from "../partitions/growth.ts";
 import { inBatch, refusalsByName } from "./change-batches.ts";
@@ -33,10 +33,12 @@ export async function topicChanges(
     known.length === 0 ? [] : admin.describeConfigs(known.map((name) => ({ type: "topic" as const, name }))),
     warningsOfGrowths(admin, growths),
   ]);
+  const created = [...wanted.keys()].filter((name) => !counts.has(name) && wanted.get(name) !== "absent");
+  const newNames = groupBy(created, metricNameOf);
   return [...wanted].flatMap(([name, topic]): PlannedChange[] => {
     const at = known.indexOf(name);
     if (topic === "absent") return at < 0 ? [] : [deletion(topics[at]!)];
-    if (at < 0) return [creation(name, topic, project)];
+    if (at < 0) return [{ ...creation(name, topic, project), ...collisionOf(name, newNames) }];
     const described = topics[at]!;
     const { entries } = configs[at]!;
     if (described.error !== null) throw described.error;
@@ -53,10 +55,18 @@ export async function topicChanges(
   });
 }
 
+const metricNameOf = (topic: string): string => topic.replaceAll(".", "_");
+
+/** A broker compares a new name only with those of existing topics, and not with the others of its request. */
+function collisionOf(name: string, newNames: ReadonlyMap<string, readonly string[]>): { obstacle?: string } {
+  const [first] = newNames.get(metricNameOf(name))!;
+  return first === name ? {} : { obstacle: `it collides with ${first}, because metrics write a dot as an underscore` };
+}
+
 /** A deletion may make room for the other changes, or free a name that collides with a new one. */
 const afterDeletions = 1;
 /** Stands in for the broker's num.partitions when the size of a request is estimated. */
-const assumedPartitionCount = 20;
+const assumedPartitionCount = 100;
 
 const namesOf = (topics: readonly { readonly name: string }[]): string[] => topics.map(({ name }) => name);
 
@@ -79,9 +89,13 @@ const alterations: Batch<TopicAlteration> = {
     return refusalsByName(namesOf(items), grown).map((refusal, at) => refusal ?? altered[at]!);
   },
   async make(admin, items, warn) {
-    const [grown, altered] = await Promise.all([growTopics(admin, growthsIn(items)), alter(admin, items, false)]);
+    const grown = await growTopics(admin, growthsIn(items));
     for (const warning of grown.flatMap(({ warnings }) => warnings)) warn(warning);
-    return refusalsByName(namesOf(items), grown).map((refusal, at) => refusal ?? altered[at]!);
+    // A topic whose growth is refused also keeps its settings.
+    const refusals = refusalsByName(namesOf(items), grown);
+    const rest = items.filter((_, at) => refusals[at] === null);
+    const altered = await alter(admin, rest, false);
+    return items.map((item, at) => refusals[at] ?? altered[rest.indexOf(item)] ?? null);
   },
 };
 

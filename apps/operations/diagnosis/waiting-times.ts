@@ -1,6 +1,6 @@
 // Reads the records that groups will read next, to learn since when they have been waiting. A record's time never changes, so each is read once.
 import type { Admin, LogBatch } from "@blumfeld/client";
-import { groupBy, sideBySide } from "@blumfeld/core/base";
+import { groupBy, mebibyte, sideBySide } from "@blumfeld/core/base";
 import type { Place } from "../groups/offsets.ts";
 
 export interface NextRecord {
@@ -20,15 +20,19 @@ export interface WaitingPlace extends Place {
 
 /**
  * How many partitions one request reads, and how many bytes of each. The first attempt reads only a little of many partitions. If the next batch of a partition
- * is larger than `bytesMax`, a broker may leave it out. The second attempt asks for these batches again, with more bytes for each partition.
+ * is larger than `bytesMax`, a broker may leave it out. The later attempts ask for these batches again, with more bytes for each partition.
  */
 const attempts = [
   { partitionsMax: 50, bytesMax: 1_024 },
+  { partitionsMax: 40, bytesMax: 65_536 },
   { partitionsMax: 10, bytesMax: 262_144 },
 ] as const;
 const keptMax = 20_000;
-/** A broker returns the first batch of a response whatever its size, so the count of requests bounds the memory too. */
-const requestsUnderWayMax = 100;
+/** A broker returns the first batch of a response whatever its size. */
+const firstBatchBytes = 131_072;
+/** The requests share a connection, and their timeouts run together. These two allow a link of 5 Mbit/s. */
+const bytesUnderWayMax = 8 * mebibyte;
+const timeoutMs = 15_000;
 
 export class WaitingTimes {
   readonly #admin: Admin;
@@ -68,7 +72,7 @@ export class WaitingTimes {
     const ask = async (some: readonly WaitingPlace[]): Promise<void> => {
       const parts = await this.#admin.readLogs(
         some.map(({ offset, partition, topic }) => ({ topic, partition, offset, bytesMax })),
-        { signal, timeoutMs: 5_000 },
+        { signal, timeoutMs },
       );
       for (const [at, { batches, error, nextOffset }] of parts.entries()) {
         if (error !== null) continue;
@@ -79,8 +83,8 @@ export class WaitingTimes {
       }
     };
     const bounds = {
-      bytesOf: (some: readonly WaitingPlace[]) => some.length * bytesMax,
-      countMax: requestsUnderWayMax,
+      bytesOf: (some: readonly WaitingPlace[]) => firstBatchBytes + some.length * bytesMax,
+      bytesMax: bytesUnderWayMax,
     };
     await sideBySide(requestsOf(places, partitionsMax), ask, bounds);
   }

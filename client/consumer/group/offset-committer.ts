@@ -121,13 +121,13 @@ export class OffsetCommitter implements MemberLink {
     }
   }
 
-  /** Commits the partition's offset with a note that it waits for a database, so that nobody blames its next record. */
-  async noteWait(waiting: AssignedPartition): Promise<void> {
+  /** Commits the partition's offset with a note that it waits for a database, so that nobody blames its next record, or without it. */
+  async noteWait(waiting: AssignedPartition, isWaiting: boolean): Promise<void> {
     const { cluster, partitions } = this.#context;
     if (waiting.tracker.ownership !== "owned") return;
     const offsets = partitions
       .offsetsOf([waiting], ({ tracker }) => tracker.committable)
-      .map((offset) => ({ ...offset, metadata: withWaitNote(offset.metadata) }));
+      .map((offset) => (isWaiting ? { ...offset, metadata: withWaitNote(offset.metadata) } : offset));
     try {
       await this.commit(offsets, { timeoutMs: automaticCommitMsMax });
     } catch (error) {

@@ -12,7 +12,8 @@ export interface CatalogRequest {
 export class CatalogLogin {
   readonly #properties: Properties;
   readonly #fetch: HttpFetch;
-  #token: string | null = null;
+  /** Requests that are sent side by side share one token. */
+  #token: Promise<string> | null = null;
 
   constructor(properties: Properties, fetch: HttpFetch) {
     this.#properties = properties;
@@ -33,8 +34,12 @@ export class CatalogLogin {
   async headersFor(url: string, request: CatalogRequest): Promise<Properties> {
     const properties = this.#properties;
     const { "rest.auth.basic.password": password = "", "rest.auth.basic.username": user } = properties;
-    if (properties.credential) this.#token ??= await this.#askForToken(properties.credential);
-    const token = this.#token ?? properties.token;
+    if (properties.credential)
+      this.#token ??= this.#askForToken(properties.credential).catch((error: unknown) => {
+        this.#token = null;
+        throw error;
+      });
+    const token = (await this.#token) ?? properties.token;
     const authorization = token ? `Bearer ${token}` : user && basicAuthorization(`${user}:${password}`);
     const configuredHeaders = Object.entries(properties).flatMap(([name, value]) =>
       name.startsWith("header.") ? [[name.slice("header.".length).toLowerCase(), value]] : [],

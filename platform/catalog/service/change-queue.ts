@@ -24,6 +24,9 @@ export const withClusterTimeout = (work: Promise<void>, type: Parameters<typeof 
     throw refusal(type, `the Kafka cluster with the catalog's topic is unavailable: ${error.message}`);
   });
 
+/** Each commit holds the old and the new metadata of its table. */
+const commitsAtOnceMax = 32;
+
 export class ChangeQueue {
   readonly leadership: Leadership;
   readonly #context: Context;
@@ -34,6 +37,7 @@ export class ChangeQueue {
   /** A change that has to run alone holds this until it has ended, and a commit only until it has begun. */
   readonly #entry = new OneAtATime();
   readonly #commits = new OneAtATimePerKey<string>();
+  readonly #running = new Set<Promise<unknown>>();
   readonly #writes = new OneAtATime();
 
   constructor(context: Context, topic: TopicTable, state: CatalogState) {
@@ -98,6 +102,7 @@ export class ChangeQueue {
     const key = JSON.stringify(table);
     const { outcome } = await this.#entry.run(async () => {
       await this.#commits.settled(key);
+      while (this.#running.size >= commitsAtOnceMax) await Promise.race(this.#running);
       // While a write runs, the topic counts as not claimed.
       const isBeside = await this.#writes.run(
         () => table !== null && this.#isClaimed && this.#state.has("table", table),
@@ -105,7 +110,12 @@ export class ChangeQueue {
       if (!isBeside) await this.#commits.allSettled();
       const { leader } = this.leadership;
       if (leader?.isSelf !== true || signal?.aborted) throw noLeader();
-      if (isBeside) return { outcome: this.#commits.run(key, run) };
+      if (isBeside) {
+        const outcome = this.#commits.run(key, run);
+        const ended: Promise<unknown> = this.#commits.settled(key).then(() => this.#running.delete(ended));
+        this.#running.add(ended);
+        return { outcome };
+      }
       if (!this.#isClaimed) await withClusterTimeout(this.#topic.claimWrites(), "ServiceUnavailable");
       this.#claimedGeneration = leader.generation;
       return { outcome: await run() };

@@ -167,6 +167,8 @@ export interface SentMark {
 }
 
 export interface SourceTask {
+  /** The other system's address, without secrets. The task's status names it while a call takes long. */
+  readonly peer?: string;
   /**
    * Returns the next records, or an empty list if there are none now. The call may wait for records, but for no more than a second, and it must return when
    * `signal` is aborted. An error fails the task, except a RetriableError, after which the worker calls `poll` again.
@@ -279,6 +281,8 @@ export interface SinkWorker {
 }
 
 export interface SinkTask {
+  /** The other system's address, without secrets. The task's status names it while a call takes long. */
+  readonly peer?: string;
   /**
    * True if the task has dropped records after a RetriableError, and has not stored any since. The worker then shows it
    * as waiting, although its `put` succeeds.

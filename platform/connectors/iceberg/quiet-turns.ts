@@ -1,4 +1,5 @@
 // Chooses the tables that a commit looks at, so that frequent commits do not load hundreds of quiet tables each.
+import { mebibyte } from "@blumfeld/core/base";
 import { minuteMs } from "@blumfeld/core/java";
 import type { TargetTable } from "./target-table.ts";
 
@@ -18,6 +19,9 @@ export class QuietTurns {
     const skipped = new Set(waiting.filter((target) => waitedMs(target) < minuteMs));
     return targets.filter((target) => !skipped.has(target));
   }
+
+  /** A table's first commit may rebuild its key index, which reads many files ahead. So few of those run at once. */
+  readonly bounds = { bytesOf: (target: TargetTable): number => (this.#lookedMs.has(target) ? 0 : 8 * mebibyte) };
 
   onLooked(targets: readonly TargetTable[], nowMs: number): void {
     for (const target of targets) this.#lookedMs.set(target, nowMs);

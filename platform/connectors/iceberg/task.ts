@@ -548,8 +548,8 @@ export class IcebergSinkTask implements SinkTask {
     const targets = [...this.#targets.values()];
     this.#commitDueMs = clock.monotonicMs() + this.#intervalMs;
     const isOnlyTable = targets.length === 1;
-    if (this.#state === "writing")
-      await sideBySide(targets, (target) => target.seal(this.#inputsOf(target), clock.wallMs(), { isOnlyTable }));
+    const seal = (target: TargetTable) => target.seal(this.#inputsOf(target), clock.wallMs(), { isOnlyTable });
+    if (this.#state === "writing") await sideBySide(targets, seal, this.#quietTurns.bounds);
     this.#state = "committing";
     await requireDeclaredColumns(this.#context);
     const described = await describeInputs(this.#context.worker, inputs);
@@ -557,12 +557,13 @@ export class IcebergSinkTask implements SinkTask {
     const areSameTopics = described.every(({ name }, at) => name === inputs[at]!.name);
     const due = this.#quietTurns.due(targets, clock.monotonicMs());
     let offsetsMatch = areSameTopics;
-    await sideBySide(due, async (target) => {
+    const commit = async (target: TargetTable): Promise<void> => {
       if (!offsetsMatch || (await target.commit(this.#inputsOf(target), clock.wallMs()))) return;
       offsetsMatch = false;
       // A table may ask for this only once, so it must hold even if the commit of another one throws.
       this.#state = "rewinding";
-    });
+    };
+    await sideBySide(due, commit, this.#quietTurns.bounds);
     this.#state = offsetsMatch ? "writing" : "rewinding";
     if (!offsetsMatch) return this.#onOffsetMismatch();
     this.#quietTurns.onLooked(due, clock.monotonicMs());

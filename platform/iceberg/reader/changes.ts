@@ -69,7 +69,9 @@ export async function* readChanges(request: ChangeRequest): AsyncGenerator<Chang
     if (step === start.step) isChanged.fill(0, 0, start.row);
     return isChanged.includes(1) ? { file, having, isChanged, step, source: await sourceFor(store, file) } : null;
   };
-  const bytesOf = ({ file }: (typeof steps)[number]): number => 2 * file.record_count + preloadedBytesOf(file);
+  // For equality deletes, the keys of a row group are decoded.
+  const bytesOf = ({ file }: (typeof steps)[number]): number =>
+    2 * file.record_count + 200 * Math.min(file.record_count, 100_000) + preloadedBytesOf(file);
   for await (const prepared of readAhead(steps.slice(Math.max(0, start.step)), prepare, { bytesOf })) {
     if (prepared === null) continue;
     const { file, having, isChanged, source, step } = prepared;

@@ -9,6 +9,9 @@ const urlFor = (headers: Record<string, string>) => forwardedUrl(own, headers, (
 
 test.each([
   [{}, own],
+  [{ "x-forwarded-host": "inner" }, own],
+  [{ "x-forwarded-host": "shop.test", "x-forwarded-port": "8080" }, "http://shop.test:8080"],
+  [{ "x-forwarded-host": "shop.test", "x-forwarded-port": "443", "x-forwarded-proto": "https" }, "https://shop.test"],
   [{ "x-forwarded-proto": "https", "x-forwarded-prefix": "/kafka/rest/" }, "https://inner:8082/kafka/rest"],
   [{ "x-forwarded-proto": "HTTPS, http", "x-forwarded-host": "shop.test, middle.test" }, "https://shop.test"],
   [{ forwarded: 'for=10.0.0.1; Proto=https;host="[::1]:8443", host=middle.test' }, "https://[::1]:8443"],

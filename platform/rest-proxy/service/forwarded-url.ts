@@ -16,6 +16,14 @@ function parameterOf(headers: IncomingHttpHeaders, name: string): string | undef
   return found?.slice(name.length + 1).replace(/^"(.*)"$/, "$1");
 }
 
+/** Some proxies send the port in a header of its own, and others only in `Host`. */
+function withPort(host: string, ownHost: string, headers: IncomingHttpHeaders): string {
+  if (/:\d+$/.test(host)) return host;
+  const port = firstOf(headers["x-forwarded-port"]) ?? "";
+  if (/^\d{1,5}$/.test(port)) return port === "80" || port === "443" ? host : `${host}:${port}`;
+  return ownHost.replace(/:\d+$/, "") === host ? ownHost : host;
+}
+
 /**
  * `origin` is the address that the request itself has. Any client can send these headers, so a malformed value is ignored,
  * and a host counts only if the service would also accept it in `Host`.
@@ -33,5 +41,6 @@ export function forwardedUrl(
   const scheme =
     proto === "https" || proto === "wss" ? "https" : proto === "http" || proto === "ws" ? "http" : ownScheme;
   const prefix = (firstOf(headers["x-forwarded-prefix"]) ?? "").replace(/\/$/, "");
-  return `${scheme}://${host ?? ownHost}${prefixPattern.test(prefix) ? prefix : ""}`;
+  const place = host === undefined ? ownHost : withPort(host, ownHost!, headers);
+  return `${scheme}://${place}${prefixPattern.test(prefix) ? prefix : ""}`;
 }

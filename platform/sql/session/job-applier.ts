@@ -27,7 +27,7 @@ import {
   sinksOf,
   whyNotInPlace,
 } from "./job-change.ts";
-import { lateStarts } from "./late-starts.ts";
+import { deletedInput, lateStarts } from "./late-starts.ts";
 import { storedTableOf } from "./live/table-note.ts";
 import type { Session } from "./session.ts";
 import type { GuardedJob, SessionGuard } from "./session-guard.ts";
@@ -257,7 +257,11 @@ export class JobApplier {
   async #startWarnings(job: NewJob, guarded: GuardedJob, former: readonly RunningJob[]): Promise<string[]> {
     const guard = await this.#options.admit({ ...guarded, isQuery: true });
     const missing = await missingTopicsOf(job, this.#options);
-    return [...(await lateStarts(job, guard, this.#options, missing)), ...this.#otherWriters(job, former)];
+    const deleted = deletedInput(
+      former.map(({ definition }) => definition),
+      missing,
+    );
+    return [...deleted, ...(await lateStarts(job, guard, this.#options, missing)), ...this.#otherWriters(job, former)];
   }
 
   #otherWriters(job: NewJob, own: readonly RunningJob[]): string[] {

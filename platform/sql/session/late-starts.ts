@@ -1,15 +1,37 @@
 // Finds out, before a job is rebuilt, which of its Kafka topics it would not read from their very first record.
+import type { ConnectedTable } from "../connectors/connector.ts";
 import type { Connectors } from "../connectors/index.ts";
 import { ClusterLogin } from "../connectors/kafka/cluster-login.ts";
 import type { JobGuard } from "../jobs/job-guard.ts";
 import { JobHost, type JobHostOptions } from "../jobs/job-host.ts";
 import type { NewJob } from "../jobs/jobs.ts";
 import { offsetMarkOf } from "../jobs/offset-mark.ts";
+import { readFieldsOf } from "../jobs/read-fields.ts";
 import { inspectingHost } from "../jobs/runnable-plan.ts";
 
 type Ports = Pick<JobHostOptions, "clock" | "logger" | "random" | "timers"> & { readonly connectors: Connectors };
 
-/** `missingTopics` have lost nothing, because the same script or project is going to create them. */
+/** Null if the table has no other topics. */
+function withoutTopics(connected: ConnectedTable, topics: readonly string[]): ConnectedTable | null {
+  const { table } = connected;
+  const rest = table.options
+    .get("topic")
+    ?.split(";")
+    .filter((topic) => !topics.includes(topic.trim()));
+  if (rest === undefined) return connected;
+  const options = new Map(table.options).set("topic", rest.join(";"));
+  return rest.length === 0 ? null : { ...connected, table: { ...table, options } };
+}
+
+/** Warns of the missing topics that the former jobs have read. */
+export function deletedInput(former: readonly Pick<NewJob, "plan">[], missingTopics: readonly string[]): string[] {
+  const read = former.flatMap(({ plan }) => Object.keys(readFieldsOf(plan.createJob(inspectingHost).sources)));
+  return missingTopics
+    .filter((topic) => read.includes(topic))
+    .map((topic) => `The topic ${topic} has been deleted, so the new job's result lacks the records that it had.`);
+}
+
+/** `missingTopics` are skipped, because the same script or project is going to create them. */
 export async function lateStarts(
   job: NewJob,
   guard: JobGuard | undefined,
@@ -39,14 +61,9 @@ export async function lateStarts(
       warnings.push(
         `The new job needs another 'slot.name' for ${table.path[2]} than the old job, or it waits for that one.`,
       );
-    if (
-      table.table.options
-        .get("topic")
-        ?.split(";")
-        .some((topic) => missingTopics.includes(topic))
-    )
-      continue;
-    const starts = await connector.source?.(table, [], host).findStarts?.(() => null, null);
+    const existing = withoutTopics(table, missingTopics);
+    if (existing === null) continue;
+    const starts = await connector.source?.(existing, [], host).findStarts?.(() => null, null);
     const late = [...(starts ?? [])].filter(([, offset]) => offset > 0);
     const [split, offset] = late[0] ?? [];
     if (split !== undefined)

@@ -7,6 +7,8 @@ import { type ListedManifest, snapshotsByNeed, TableFiles } from "@blumfeld/iceb
 
 export interface FileTarget {
   has(location: string): boolean;
+  /** Throws if the target takes no more files, so that none is read in vain. */
+  requireOpen?(): void;
   /** It is called for several files at once. */
   put(file: SizedFile): Promise<void>;
 }
@@ -75,6 +77,7 @@ export class TableCopier {
   }
 
   async #copyFile(location: string, size: number | undefined, target: FileTarget): Promise<void> {
+    target.requireOpen?.();
     const read = (start: number, end: number) => this.#source.read(location, { start, end });
     if (size !== undefined && size > wholeBytesMax) return target.put({ location, size, read });
     return target.put(fileOf(location, await (size === undefined ? this.#source.read(location) : read(0, size))));

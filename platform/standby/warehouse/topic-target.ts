@@ -1,5 +1,7 @@
 // Sends lake files to the topic from which a cluster's catalog takes them. The topic is created with the first one.
+
 import { Delivery, deliveryTopic, type SizedFile } from "@blumfeld/catalog/delivery";
+import { KafkaError } from "@blumfeld/client";
 import { mebibyte, OneAtATime } from "@blumfeld/core/base";
 import { TableProblem } from "@blumfeld/iceberg/format";
 import { ensureCompactedTopic, TableWriter } from "@blumfeld/service/topic-table";
@@ -15,6 +17,8 @@ export class TopicTarget implements FileTarget {
   /** Files take turns, because the first one creates the topic and the writer. */
   readonly #puts = new OneAtATime();
   #writer: TableWriter | null = null;
+  /** The files that wait for their turn get this error, instead of waiting for a timeout each. */
+  #failure: KafkaError | null = null;
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
@@ -23,6 +27,7 @@ export class TopicTarget implements FileTarget {
 
   /** The other methods are for use within `work`. */
   async use<Result>(work: () => Promise<Result>): Promise<Result> {
+    this.#failure = null;
     await this.delivery.update();
     try {
       return await work();
@@ -38,10 +43,20 @@ export class TopicTarget implements FileTarget {
 
   async put(file: SizedFile): Promise<void> {
     try {
-      await this.#puts.run(async () => this.delivery.put(await this.writer(), file));
+      await this.#puts.run(() => this.#putNow(file));
     } catch (cause) {
       if (!isRefusal(asKafkaError(cause))) throw cause;
       throw new TableProblem(`this user may not create, read and write the topic ${deliveryTopic}`, { cause });
+    }
+  }
+
+  async #putNow(file: SizedFile): Promise<void> {
+    if (this.#failure !== null) throw this.#failure;
+    try {
+      await this.delivery.put(await this.writer(), file);
+    } catch (error) {
+      if (error instanceof KafkaError) this.#failure = error;
+      throw error;
     }
   }
 

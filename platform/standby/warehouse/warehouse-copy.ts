@@ -30,14 +30,19 @@ export class WarehouseCopy {
     if (!topics.has(catalogTopic)) return [];
     const target = this.#target;
     let firstMs: number | null = null;
-    // The time is checked when a file's turn has come.
+    const requireOpen = (): void => {
+      if (firstMs !== null && clock.monotonicMs() - firstMs > msMax) throw new TimeIsUp();
+    };
+    // The time is checked again when a file's turn has come.
     const turns = new OneAtATime();
     const limited: FileTarget = {
       has: (location) => target.has(location),
+      requireOpen,
       put: (file) =>
         turns.run(() => {
           firstMs ??= clock.monotonicMs();
-          return clock.monotonicMs() - firstMs > msMax ? Promise.reject(new TimeIsUp()) : target.put(file);
+          requireOpen();
+          return target.put(file);
         }),
     };
     return target.use(async () => {

@@ -21,7 +21,7 @@ const database: Database<unknown> = {
       }
     }),
   async query(_, text, values) {
-    if (/to_regclass|pg_advisory|set_config/.test(text)) return [];
+    if (/to_regclass|pg_advisory|idle_in_transaction/.test(text)) return [];
     return sqlite.prepare(text.replaceAll("$", "?").replace("now()", "CURRENT_TIMESTAMP")).all([...values]);
   },
 };

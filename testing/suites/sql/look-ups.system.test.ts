@@ -73,3 +73,25 @@ test.each([
     expect(await joined("p.code = n.code AND p.id = n.id")).toEqual(wanted.sort());
   },
 );
+
+test.each([
+  ["postgresql", "uuid", "a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11", "'nope'"],
+  ["postgresql", "int", "0", "'abc'"],
+  ["postgresql", "text", "a", "CONCAT('a', CHR(0))"],
+  ["mariadb", "int", "0", "'abc'"],
+  ["mariadb", "varchar(9) CHARACTER SET latin1", "ä", "'😀'"],
+] as const)("in %s, a string that a column of %s cannot hold has no match", async (kind, type, stored, other) => {
+  await using site = await startSite(kind);
+  await site.query(`CREATE TABLE names (code ${type}, id int)`);
+  await site.query(`INSERT INTO names VALUES ('${stored}', 7)`);
+  const engine = new SqlEngine({});
+  onTestFinished(() => engine.close());
+  const runner = engine.openRunner(new Map());
+  const { database, password, user } = site.login;
+  await runner.execute(`CREATE TABLE names (code STRING, id INT) WITH ('connector' = 'jdbc', 'table-name' = 'names',
+    'url' = 'jdbc:${kind}://127.0.0.1:${site.port}/${database}', 'username' = '${user}', 'password' = '${password}')`);
+  const joined = await runner.execute(`SELECT p.place, COALESCE(n.id, -1)
+    FROM (SELECT *, PROCTIME() AS arrival FROM (VALUES (1, CAST('${stored}' AS STRING)), (2, ${other})) AS v (place, code)) AS p
+    LEFT JOIN names FOR SYSTEM_TIME AS OF p.arrival AS n ON p.code = n.code`);
+  expect(await finalRows(joined)).toEqual(["1 | 7", "2 | -1"]);
+});

@@ -27,6 +27,7 @@ test("the status says that a call takes long until it returns, and many quick ca
     for (const timer of timers) if (timer.atMs <= nowMs && timers.delete(timer)) timer.run();
   };
   const retrier = new TaskRetrier(control, -1);
+  retrier.peer = "mysql://db/shop";
   for (let call = 0; call < 5; call++) {
     retrier.begin();
     pass(slowCallMs - 1);
@@ -35,7 +36,7 @@ test("the status says that a call takes long until it returns, and many quick ca
   expect(statuses).toEqual([]);
   retrier.begin();
   pass(slowCallMs);
-  expect(statuses).toEqual(["Has waited for the other system for more than 30 s."]);
+  expect(statuses).toEqual(["Has waited for the other system for more than 30 s. It is mysql://db/shop."]);
   retrier.succeeded();
   expect(statuses.at(-1)).toBeNull();
   retrier.failed(new RetriableError("no connection"));

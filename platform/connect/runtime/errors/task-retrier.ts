@@ -12,6 +12,8 @@ import { WaitedTooLong } from "./restarts.ts";
 export const slowCallMs = 30_000;
 
 export class TaskRetrier {
+  /** The address of the other system, if the task names one. */
+  peer: string | undefined;
   readonly #control: TaskControl;
   readonly #timeoutMs: number;
   readonly #retries: RetrySchedule;
@@ -65,10 +67,11 @@ export class TaskRetrier {
       return;
     }
     this.#isSlow = true;
-    logger.warn(id, "the other system is slow; the task waits");
+    logger.warn({ ...id, peer: this.peer }, "the other system is slow; the task waits");
     // The status of a retry names the failure, and is what tells readers of an outage.
     if (this.#retries.failureCount > 0) return;
-    this.#control.waiting(`Has waited for the other system for more than ${slowCallMs / 1000} s.`);
+    const address = this.peer === undefined ? "" : ` It is ${this.peer}.`;
+    this.#control.waiting(`Has waited for the other system for more than ${slowCallMs / 1000} s.${address}`);
   }
 
   /** `isOutageOver` is false if the call has only buffered records, which says nothing about the other system. */

@@ -112,6 +112,7 @@ export async function runSinkTask(start: SinkTaskStart, control: TaskControl): P
     };
     const task = await connector.startTask(context);
     closers.add(() => task.stop?.());
+    retrier.peer = task.peer;
     control.started();
     await run.run(task);
   } finally {

@@ -114,6 +114,7 @@ export async function runSourceTask(start: SourceTaskStart, control: TaskControl
     }
     const errors = errorsOf(settings, control, counts);
     const retrier = new TaskRetrier(control, settings.get("blumfeld.task.retry.timeout.ms"));
+    retrier.peer = task.peer;
     closers.add(() => retrier.close());
     control.started({ reportsPolls: true });
     counts.isEndHidden = () => task.completeUpToMs === undefined || task.isEndHidden === true;

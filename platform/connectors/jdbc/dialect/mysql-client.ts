@@ -32,8 +32,9 @@ export async function openConnection(url: DatabaseUrl): Promise<MysqlClient> {
 
 const socketOf = (connection: Connection): Socket => (connection as unknown as { stream: Socket }).stream;
 
-const workingQuery = `SELECT 1 FROM information_schema.PROCESSLIST WHERE USER = SUBSTRING_INDEX(USER(), '@', 1)
+const workingQuery = `SELECT 'working' FROM information_schema.PROCESSLIST WHERE USER = SUBSTRING_INDEX(USER(), '@', 1)
   AND COMMAND IN ('Query', 'Prepare', 'Execute') AND TIME >= ${workingSecondsMin} LIMIT 1`;
+const replicaQuery = "SELECT 'replica' FROM DUAL WHERE CAST(@@read_only AS CHAR) NOT IN ('0', 'OFF')";
 
 function watchConnection(connection: Connection, url: DatabaseUrl): MysqlClient["awaiting"] {
   const socket = socketOf(connection);
@@ -42,11 +43,13 @@ function watchConnection(connection: Connection, url: DatabaseUrl): MysqlClient[
   watchSilence({
     socket,
     isWaiting: () => waitCount > 0,
-    async isAtWork() {
+    async isAtWork(onLoggedIn) {
       const asking = (await openFirst(url, lookup)).connection;
-      const answer = within(systemTimers, silenceMs, query<unknown[]>(asking, workingQuery, url));
-      const rows = await answer.finally(() => asking.destroy());
-      return rows !== timedOut && rows.length > 0;
+      onLoggedIn();
+      const hasRows = async (sql: string) => (await query<unknown[]>(asking, sql, url)).length > 0;
+      const ask = async () => (await hasRows(workingQuery)) || ((await hasRows(replicaQuery)) ? null : false);
+      const answer = await within(systemTimers, silenceMs, ask()).finally(() => asking.destroy());
+      return answer === timedOut ? null : answer;
     },
   });
   return (answer) => {

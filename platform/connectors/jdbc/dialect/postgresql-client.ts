@@ -73,10 +73,14 @@ async function openFirst(url: DatabaseUrl, choices: ClientChoices, lookup?: Look
   throw refused(failure, url);
 }
 
-/** `disabled` is the state of every session if the server does not track them. */
-const workingQuery = `SELECT FROM pg_stat_activity WHERE usename = session_user AND backend_type = 'client backend'
+/**
+ * A login that has a default role would not see what its own sessions do. `disabled` is the state of every session if the
+ * server does not track them.
+ */
+const workingQuery = `SET LOCAL ROLE NONE; SELECT pg_is_in_recovery() AS is_replica, EXISTS (
+  SELECT FROM pg_stat_activity WHERE usename = session_user AND backend_type = 'client backend'
   AND pid <> pg_backend_pid() AND (state = 'disabled' OR (state = 'active' AND wait_event IS DISTINCT FROM 'ClientRead'
-  AND query_start < clock_timestamp() - interval '${workingSecondsMin} s')) LIMIT 1`;
+  AND query_start < clock_timestamp() - interval '${workingSecondsMin} s'))) AS is_at_work`;
 
 export const isAwaitingAnswer = (client: Client): boolean =>
   (client as Client & { readonly readyForQuery?: boolean }).readyForQuery === false;
@@ -89,10 +93,12 @@ function watchClient(client: Client, url: DatabaseUrl, { tls }: ClientChoices): 
   watchSilence({
     socket,
     isWaiting: () => isAwaitingAnswer(client),
-    async isAtWork() {
+    async isAtWork(onLoggedIn) {
       const asking = await openFirst(url, { options: { query_timeout: silenceMs }, ...(tls && { tls }) }, lookup);
+      onLoggedIn();
       try {
-        return (await asking.query(workingQuery)).rowCount !== 0;
+        const [row] = [await asking.query(workingQuery)].flat().at(-1)!.rows;
+        return row.is_at_work === "t" || (row.is_replica === "t" ? null : false);
       } finally {
         asking.end().catch(() => {});
       }

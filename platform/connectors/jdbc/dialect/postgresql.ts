@@ -152,18 +152,24 @@ const sessionSettings = [
 const plainMoney =
   "SELECT scale(1::money::numeric) AS digits, CASE scale(1::money::numeric) WHEN 2 THEN set_config('lc_monetary', 'C', false) END";
 
-/** Otherwise the locks of a sink whose machine has vanished would block its successor for two hours. */
-const limitIdleTransactions = `SELECT set_config(name, '${idleTransactionMsMax}', false) FROM pg_settings
-  WHERE name = 'idle_in_transaction_session_timeout' AND setting = '0';`;
+const idleSetting = "idle_in_transaction_session_timeout";
+/**
+ * Without this limit, the locks of a sink whose machine has vanished would block its successor for two hours. It is set for
+ * each transaction, because a pooler would pass a session's setting on to other programs.
+ */
+const limitedBegin = `BEGIN; SET LOCAL ${idleSetting} = ${idleTransactionMsMax}`;
 
 async function connect(url: DatabaseUrl, purpose: Purpose | undefined): Promise<Session> {
   const client = await openClient(url, { options: { pipeline: true } });
   try {
     const keepsZone = purpose === "sink" || /timezone/i.test(url.parameters.get("options") ?? "");
-    const more = [keepsZone ? "" : "SET TimeZone = 'UTC';", purpose === "sink" ? limitIdleTransactions : ""];
-    await client.query([...sessionSettings, ...more].join(" "));
-    const money = await client.query<{ digits: string }>(plainMoney);
-    return new PostgresqlSession(client, url, Number(money.rows[0]?.digits));
+    await client.query([...sessionSettings, keepsZone ? "" : "SET TimeZone = 'UTC';"].join(" "));
+    const [money, limit] = await Promise.all([
+      client.query<{ digits: string }>(plainMoney),
+      client.query<{ setting: string }>("SELECT setting FROM pg_settings WHERE name = $1", [idleSetting]),
+    ]);
+    const begin = purpose === "sink" && limit.rows[0]?.setting === "0" ? limitedBegin : "BEGIN";
+    return new PostgresqlSession(client, url, Number(money.rows[0]?.digits), begin);
   } catch (error) {
     await client.end().catch(() => {});
     throw refused(error, url);
@@ -217,13 +223,17 @@ FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
 WHERE c.relkind IN ('r', 'p', 'v', 'm', 'f') AND n.nspname NOT LIKE 'pg_toast%' ORDER BY n.nspname, c.relname`;
 
 class PostgresqlSession implements Session {
-  readonly isPipelined = true;
+  readonly isPipelined: boolean;
+  readonly #begin: string;
   readonly #client: Client;
   readonly #url: DatabaseUrl;
   /** The number of digits after the point in values of the type `money`. */
   readonly #moneyDigits: number;
 
-  constructor(client: Client, url: DatabaseUrl, moneyDigits: number) {
+  constructor(client: Client, url: DatabaseUrl, moneyDigits: number, begin: string) {
+    // The driver starts a statement's timeout when it is queued.
+    this.isPipelined = Number(url.parameters.get("socketTimeout") ?? 0) === 0;
+    this.#begin = begin;
     this.#moneyDigits = moneyDigits;
     this.#client = client;
     this.#url = url;
@@ -274,7 +284,7 @@ class PostgresqlSession implements Session {
   }
 
   async run(sql: string, values: readonly SqlParameter[] = []): Promise<number> {
-    return (await this.#query(sql, values)).rowCount ?? 0;
+    return (await this.#query(sql === "BEGIN" ? this.#begin : sql, values)).rowCount ?? 0;
   }
 
   async open(sql: string, values: readonly SqlParameter[]): Promise<Cursor> {

@@ -1,6 +1,6 @@
 // Ends the connection to a database server that has vanished, so that the waiting statement fails and can be repeated.
 import type { Socket } from "node:net";
-import { isSessionLost, silenceMs, within } from "@blumfeld/core/base";
+import { isSessionLost, silenceMs, timedOut, within } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
 import { isNetworkError } from "./dialect.ts";
 
@@ -11,19 +11,28 @@ export interface WatchedConnection {
   /** The outermost socket, which sees the progress of a large request. */
   readonly socket: Socket;
   isWaiting(): boolean;
-  /** Asks the same address, on a new connection, whether a statement of this user has been running for a while. */
-  isAtWork(): Promise<boolean>;
+  /**
+   * Asks the same address, on a new connection, whether a statement of this user has been running for a while. Null if a
+   * replica denies it, because the address may lead to several replicas.
+   */
+  isAtWork(onLoggedIn: () => void): Promise<boolean | null>;
 }
 
 export function watchSilence({ isAtWork, isWaiting, socket }: WatchedConnection): void {
   const closed = new AbortController();
   socket.once("close", () => closed.abort());
-  // A server that refuses the question, for example because it has too many connections, is still there.
-  const ask = (): Promise<boolean | null> =>
-    within(systemTimers, silenceMs, isAtWork()).then(
-      (answer) => answer === true,
-      (error: Error) => (isUnreachable(error.cause ?? error) ? false : null),
+  // A server that refuses the question, for example because it has too many connections, is still there. So is a
+  // pooler that accepts the login, and lets the question wait for a free connection.
+  const ask = (): Promise<boolean | null> => {
+    let silence: false | null = false;
+    const onLoggedIn = (): void => {
+      silence = null;
+    };
+    return within(systemTimers, silenceMs, isAtWork(onLoggedIn)).then(
+      (answer) => (answer === timedOut ? silence : answer),
+      (error: Error) => (isUnreachable(error.cause ?? error) ? silence : null),
     );
+  };
   socket.setTimeout(silenceMs).on("timeout", async () => {
     const { bytesRead, remoteAddress } = socket;
     const isSilent = (): boolean => isWaiting() && !socket.isPaused() && socket.bytesRead === bytesRead;

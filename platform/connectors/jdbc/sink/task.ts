@@ -30,6 +30,7 @@ export interface SinkPlan
 }
 
 export class JdbcSinkTask implements SinkTask {
+  readonly peer: string;
   readonly #context: Context;
   readonly #plan: SinkPlan;
   readonly #tables: KnownTables;
@@ -42,6 +43,7 @@ export class JdbcSinkTask implements SinkTask {
   constructor(context: Context, plan: SinkPlan) {
     this.#context = context;
     this.#plan = plan;
+    this.peer = plan.dialect.address;
     // SQLite has no login, and connecting would create its file.
     this.#isLoginDue = !/sqlite:/i.test(context.config["connection.url"] ?? "");
     this.#tables = new KnownTables({

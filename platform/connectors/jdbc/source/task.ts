@@ -58,6 +58,7 @@ async function makeReader(context: Context, dialect: Dialect, table: TableName |
 }
 
 class JdbcSourceTask implements SourceTask {
+  readonly peer: string;
   readonly #context: Context;
   readonly #dialect: Dialect;
   readonly #turns: Turn[];
@@ -66,6 +67,7 @@ class JdbcSourceTask implements SourceTask {
   constructor(context: Context, dialect: Dialect, readers: readonly TableReader[]) {
     this.#context = context;
     this.#dialect = dialect;
+    this.peer = dialect.address;
     this.#turns = readers.map((reader) => ({ reader, dueMs: 0 }));
   }
 

@@ -39,14 +39,20 @@ interface Batch {
 const retryMs = 1000;
 
 /**
- * Whether PostgreSQL has refused one of these keys, because it is too large for the integer type of its column. No row
- * has such a key. The message must quote the key, since a view's own arithmetic can fail with the same SQLSTATE.
+ * Whether the database has refused one of these keys because its column cannot hold it. No row has such a key. The
+ * error must fit a key, since a view's own expressions can fail with the same codes.
  */
-function isKeyOutOfRange(error: unknown, keys: readonly SqlValue[]): boolean {
+function isImpossibleKey(error: unknown, keys: readonly SqlValue[], texts: readonly string[]): boolean {
   const message = error instanceof Error ? error.message : "";
-  const isQuoted = (key: SqlValue): boolean =>
-    (typeof key === "number" || typeof key === "bigint") && message.includes(`"${key}"`);
-  return message.endsWith("(SQLSTATE 22003)") && keys.some(isQuoted);
+  const isQuoted = (key: SqlValue): boolean => message.includes(`"${key}"`);
+  // PostgreSQL: a number that is too large, and a text that is not a number, a UUID, a date or a label of an enum.
+  if (message.endsWith("(SQLSTATE 22003)"))
+    return [...keys.filter((key) => typeof key === "number" || typeof key === "bigint"), ...texts].some(isQuoted);
+  if (/\(SQLSTATE (22P02|2200[78])\)$/.test(message)) return texts.some(isQuoted);
+  // Both: a character that the encoding lacks.
+  return (
+    /\((SQLSTATE (22021|22P05)|error (1267|127[01]|3988))\)$/.test(message) && texts.some((text) => /[^ -~]/.test(text))
+  );
 }
 
 export class JdbcLookUp implements LookUp {
@@ -124,7 +130,7 @@ export class JdbcLookUp implements LookUp {
   }
 
   async #rowsByKey(keys: readonly (readonly SqlValue[])[]): Promise<(readonly Row[])[]> {
-    const result = await this.#query(this.#lookUpQuery.of(keys));
+    const result = await this.#query(keys);
     if (result !== null) return this.#lookUpQuery.rowsByKey(result, keys.length);
     if (keys.length === 1) return [[]];
     const middle = keys.length >> 1;
@@ -145,8 +151,9 @@ export class JdbcLookUp implements LookUp {
     await (await this.#session?.catch(() => null))?.close();
   }
 
-  /** Returns null if the database refuses one of the values as too large for its column. */
-  async #query({ columns, sql, values }: ReturnType<LookUpQuery["of"]>): Promise<readonly Row[] | null> {
+  /** Returns null if the database refuses one of the values because its column cannot hold it. */
+  async #query(keys: readonly (readonly SqlValue[])[]): Promise<readonly Row[] | null> {
+    const { columns, sql, values } = this.#lookUpQuery.of(keys);
     for (let retry = 0; ; retry++) {
       // A lookup that still waits when its job ends must not connect again, because nobody would close that connection.
       if (this.#isClosed) throw new SqlError("run", "the job has ended before its lookup");
@@ -158,7 +165,7 @@ export class JdbcLookUp implements LookUp {
         for await (const part of rowsOf(cursor, columns, this.#options.fetchRows, this.#host)) rows.push(...part);
         return rows;
       } catch (error) {
-        if (isKeyOutOfRange(error, values)) return null;
+        if (isImpossibleKey(error, values, this.#lookUpQuery.textsOf(keys))) return null;
         await this.#disconnect();
         this.#session = null;
         if (retry >= this.#options.lookUpRetriesMax) throw error;

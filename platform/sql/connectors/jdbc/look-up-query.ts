@@ -20,17 +20,32 @@ export class LookUpQuery {
   readonly #columns: readonly number[];
   readonly #options: JdbcTable;
   readonly #texts = new Map<number, string>();
+  /** For each part of the key, whether it is declared as a string. */
+  readonly #areStrings: readonly boolean[];
+  /** MySQL converts a string for a numeric column, so that `abc` equals 0. The masks then compare the column's text. */
+  readonly #comparesTexts: boolean;
 
   constructor(table: ConnectedTable, key: readonly number[], columns: readonly number[], options: JdbcTable) {
     this.#table = table;
     this.#key = key;
     this.#columns = columns;
     this.#options = options;
+    this.#areStrings = key.map((column) => ["VARCHAR", "CHAR"].includes(table.columns[column]!.type.kind));
+    this.#comparesTexts = options.dialect.name === "MySQL" && this.#areStrings.includes(true);
+  }
+
+  /** The parts of these keys that are declared as strings. */
+  textsOf(keys: readonly Key[]): string[] {
+    return keys.flatMap((key) => key.filter((_, at) => this.#areStrings[at]).map(String));
+  }
+
+  #countFor(keyCount: number): number {
+    return keyCounts.find((each) => each >= Math.max(keyCount, this.#comparesTexts ? 2 : 1))!;
   }
 
   /** The query for these keys, with the columns of its result. */
   of(keys: readonly Key[]): { readonly sql: string; readonly values: SqlValue[]; readonly columns: Field[] } {
-    const count = keyCounts.find((each) => each >= keys.length)!;
+    const count = this.#countFor(keys.length);
     if (!this.#texts.has(count)) this.#texts.set(count, this.#textFor(count));
     const values = Array.from({ length: count }, (_, at) => keys[at] ?? keys[0]!).flat();
     const masks = Array.from({ length: maskCountOf(count) }, (_, at) => ({ name: `mask ${at}`, type: intType }));
@@ -40,7 +55,7 @@ export class LookUpQuery {
 
   /** Divides the rows of the result among the keys. */
   rowsByKey(result: readonly Row[], keyCount: number): (readonly Row[])[] {
-    if (keyCount === 1) return [result];
+    if (this.#countFor(keyCount) === 1) return [result];
     const width = this.#columns.length;
     const found = Array.from({ length: keyCount }, (): Row[] => []);
     for (const row of result) {
@@ -56,12 +71,13 @@ export class LookUpQuery {
     const names = this.#key.map((column) => quoteName(this.#table.columns[column]!.name, dialect));
     let parameterCount = 0;
     const parameter = (): string => dialect.parameter(parameterCount++);
-    const equality = (): string => names.map((name) => `${name} = ${parameter()}`).join(" AND ");
+    const compared = names.map((name, at) => (this.#comparesTexts && this.#areStrings[at] ? `CONCAT(${name})` : name));
+    const equality = (sides = names): string => sides.map((side) => `${side} = ${parameter()}`).join(" AND ");
     const each = (length: number, textOf: (at: number) => string) => Array.from({ length }, (_, at) => textOf(at));
     const masks = each(maskCountOf(count), (mask) =>
       each(
         Math.min(maskBits, count - mask * maskBits),
-        (bit) => `CASE WHEN ${equality()} THEN ${2 ** bit} ELSE 0 END`,
+        (bit) => `CASE WHEN ${equality(compared)} THEN ${2 ** bit} ELSE 0 END`,
       ).join(" + "),
     );
     const where =

@@ -74,9 +74,15 @@ export async function sinkAfterFailover(engine: Engine): Promise<number> {
   return secondsSince(startMs);
 }
 
+/** With this role, later sessions of the login do not see what its other sessions do. */
+const withDefaultRole = ({ login, query }: DatabaseSite) =>
+  query(`CREATE ROLE shop; GRANT ALL ON SCHEMA public TO shop; GRANT ALL ON ALL TABLES IN SCHEMA public TO shop;
+    ALTER DEFAULT PRIVILEGES GRANT ALL ON TABLES TO shop; ALTER ROLE ${login.user} SET role = shop`);
+
 /** Returns how often the sink's statement was broken off. */
 export async function sinkBehindLock(engine: Engine, lockMs: number): Promise<number> {
   await using site = await startSite(engine);
+  if (engine === "postgresql") await withDefaultRole(site);
   const [lock, unlock] =
     engine === "postgresql" ? ["BEGIN; LOCK orders", "COMMIT"] : ["LOCK TABLES orders WRITE", "UNLOCK TABLES"];
   return await sinkAttempts(site, `127.0.0.1:${site.port}`, async () => {
@@ -99,6 +105,8 @@ function startWorker(site: DatabaseSite, address: object, databaseOf: DatabaseOf
     database,
     async eachMessage(message, { transaction }) {
       callCount++;
+      // This fails unless it comes before the transaction's first query.
+      await database.query(transaction, "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ", []);
       await database.query(transaction, "INSERT INTO orders VALUES ($1)", [message.valueText()]);
       await inHandler?.();
     },
@@ -138,6 +146,7 @@ export const workerAfterFailover = (databaseOf: DatabaseOf = pgDatabase): Promis
 /** Returns how often the handler was called again. */
 export const workerBehindLock = (lockMs: number, databaseOf: DatabaseOf = pgDatabase): Promise<number> =>
   withOrders(async (site) => {
+    await withDefaultRole(site);
     await site.query("BEGIN; LOCK orders");
     await using worker = startWorker(site, { host: "127.0.0.1", port: site.port }, databaseOf);
     await letTimePass(lockMs, "the lock is held");
