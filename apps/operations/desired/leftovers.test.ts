@@ -1,5 +1,6 @@
 import { startCluster } from "@blumfeld/testing/support/test-cluster.ts";
 import { expect, test } from "vitest";
+import { aclsOf, aclText } from "./access-changes.ts";
 import { parseDesiredState } from "./desired-state.ts";
 import { brokerLeftovers, labelTopics } from "./leftovers.ts";
 import { topicChanges } from "./topic-changes.ts";
@@ -38,4 +39,16 @@ test("of two new topics whose names collide, the second has an obstacle", async 
   const { topics } = parseDesiredState("topics: { x.y: {}, x_y: {} }", "blum.yaml");
   const obstacles = (await topicChanges(cluster.admin(), topics)).map(({ obstacle }) => obstacle);
   expect(obstacles).toEqual([undefined, expect.stringContaining("collides with x.y")]);
+});
+
+test("of a declared user's ACLs, a plan names those that the file lacks", async () => {
+  const declared = "allow User:ana read topic:orders";
+  const other = "allow User:ana write topic:orders";
+  const admin = {
+    listTopics: async () => [],
+    describeAcls: async () => [declared, other].flatMap((text) => aclsOf(text)),
+  };
+  const state = parseDesiredState(`acls: ["${declared}"]`, "blum.yaml");
+  const found = await brokerLeftovers(admin as never, state, "shop");
+  expect(found.map(({ name }) => name)).toEqual(aclsOf(other).map(aclText));
 });

@@ -64,7 +64,7 @@ export async function labelTopics(admin: Admin, { topics }: DesiredState, projec
   const described = await admin.describeConfigs(declared, { keys: [projectSetting] }).catch(noneIfFailed);
   const changes = [{ name: projectSetting, operation: "set", value: project } as const];
   const unlabelled = declared
-    .filter((_, at) => described[at]?.entries.some(({ name, value }) => name === projectSetting && !value))
+    .filter((_, at) => described[at]?.error === null && described[at].entries.every(({ value }) => !value))
     .map((resource) => ({ ...resource, changes }));
   if (unlabelled.length > 0) await admin.alterConfigs(unlabelled).catch(noneIfFailed);
 }

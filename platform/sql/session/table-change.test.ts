@@ -57,6 +57,19 @@ test("in a format without names, an unread column counts", async () => {
   expect(await change(csv, csv.replace("(depot STRING,", "(note STRING, depot STRING,"))).toContain("of scans");
 });
 
+test("a watermark counts only if results wait for it", async () => {
+  const timed = script.replace(
+    "grams INT)",
+    "grams INT, ts TIMESTAMP(3), WATERMARK FOR ts AS ts - INTERVAL '1' SECOND)",
+  );
+  const windowed = timed.replace(
+    "FROM heavy GROUP BY depot",
+    "FROM TABLE(TUMBLE(TABLE scans, DESCRIPTOR(ts), INTERVAL '1' HOUR)) GROUP BY depot, window_start, window_end",
+  );
+  const later = (text: string) => change(text, text.replace("'1' SECOND", "'9' SECOND"));
+  expect([await later(timed), await later(windowed)]).toEqual(["replace", expect.stringContaining("of scans")]);
+});
+
 test("only the fields of a row that the query reads count", async () => {
   const nested = script
     .replace("grams INT)", "box ROW<grams INT>)")

@@ -27,6 +27,9 @@ test(
       cause: { code: refusal },
     });
     await expect(files.put({} as never)).rejects.toMatchObject({ code: outage });
+    // The files behind it do not wait for a timeout of their own.
+    await expect(files.put({} as never)).rejects.toMatchObject({ code: outage });
+    expect(files.delivery.put).toHaveBeenCalledTimes(2);
   }),
 );
 

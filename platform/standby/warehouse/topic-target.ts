@@ -55,7 +55,7 @@ export class TopicTarget implements FileTarget {
     try {
       await this.delivery.put(await this.writer(), file);
     } catch (error) {
-      if (error instanceof KafkaError) this.#failure = error;
+      if (error instanceof KafkaError && !isRefusal(error)) this.#failure = error;
       throw error;
     }
   }
