@@ -24,9 +24,11 @@ export async function listOffsetsOfGroups(
 ): Promise<OffsetsOfGroup[]> {
   const results = new Map<string, OffsetsOfGroup>();
   let open = groupIds;
+  let hasAsked = false;
   // A coordinator that cannot be reached may be replaced, so each attempt looks for them again.
   const attempt = async (): Promise<void> => {
     const coordinators = await findCoordinators(calls, open, options);
+    hasAsked = true;
     for (const [groupId, found] of coordinators)
       if (found instanceof KafkaError) results.set(groupId, failed(groupId, found));
     const unreached: OffsetsOfGroup[] = [];
@@ -43,7 +45,8 @@ export async function listOffsetsOfGroups(
     if (unreached.length > 0) throw unreached[0]!.error;
   };
   await calls.cluster.retrying(attempt, { signal: options.signal, timeoutMs: options.timeoutMs }).catch((error) => {
-    if (results.size === 0 || !(error instanceof KafkaError)) throw error;
+    if (!hasAsked || !(error instanceof KafkaError)) throw error;
+    for (const groupId of open) if (!results.has(groupId)) results.set(groupId, failed(groupId, error));
   });
   const missing = (groupId: string): OffsetsOfGroup =>
     failed(groupId, clientError("COORDINATOR_NOT_AVAILABLE", `the brokers' responses do not contain group ${groupId}`));

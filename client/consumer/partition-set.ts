@@ -20,6 +20,10 @@ import type { ResolvedConsumerOptions } from "./options.ts";
 
 /** The part of `bufferBytes` that paused partitions may keep in decompressed batches. */
 const pausedShareMax = 0.25;
+/** For this long, paused partitions may keep the whole buffer from the others. */
+const starvedMsMax = 1000;
+
+const isAtLoopEnd = ({ loopEnd, position }: AssignedPartition): boolean => position === loopEnd;
 
 /** Where to start. A negative number is that many offsets before the end. */
 export type StartAt = "beginning" | "end" | number | { readonly timestamp: number };
@@ -54,6 +58,9 @@ export class PartitionSet {
   /** Set while a run keeps its positions elsewhere. It starts the partitions instead of the group's offsets. */
   starter: ((partition: AssignedPartition, startAsUsual: () => void) => void) | null = null;
   readonly #cluster: ClusterClient;
+  /** Whether the program has got nothing since it last found the buffer full. */
+  #isStarved = false;
+  #starvationTimer: { cancel(): void } | null = null;
   readonly #options: ResolvedConsumerOptions;
   readonly #client: ClientFacts;
   readonly #wakers = new Wakers();
@@ -135,6 +142,7 @@ export class PartitionSet {
 
   close(): Promise<void> {
     this.#isClosed = true;
+    this.#starvationTimer?.cancel();
     return this.fetcher.close();
   }
 
@@ -158,6 +166,7 @@ export class PartitionSet {
       try {
         const item = take(partition, this.#options);
         if (item !== null) {
+          this.#isStarved = false;
           if (!tracker.isLent && !this.#lent.includes(partition)) this.#lent.push(partition);
           tracker.lend(position);
           return item;
@@ -174,18 +183,35 @@ export class PartitionSet {
         } else if (!partition.hasData) this.#ready.delete(partition);
       }
     }
-    if (this.fetcher.bufferedBytes >= this.#options.bufferBytes) this.#makeRoom();
+    if (this.fetcher.bufferedBytes >= this.#options.bufferBytes) this.#onStarved();
     return null;
   }
 
-  /** Records that the program cannot take must not fill the buffer, or nothing would be fetched for the other partitions. */
-  #makeRoom(): void {
+  /** The buffer is full of records that the program cannot take, so nothing is fetched for the other partitions. */
+  #onStarved(): void {
+    this.#makeRoom(isAtLoopEnd);
+    this.#isStarved = true;
+    // A short pause is back-pressure, after which the records are wanted.
+    this.#starvationTimer ??= this.#cluster.context.deadlines.after(starvedMsMax, () => {
+      this.#starvationTimer = null;
+      if (this.#isClosed) return;
+      if (this.#isStarved) this.#makeRoom((partition) => partition.isPaused);
+      this.wake();
+    });
+  }
+
+  /** Frees a quarter of the buffer, if a partition needs that. The dropped records are fetched again when they are wanted. */
+  #makeRoom(mayDrop: (partition: AssignedPartition) => boolean): void {
+    const isStarved = (partition: AssignedPartition) =>
+      !partition.hasData && !partition.isPaused && !isAtLoopEnd(partition);
+    if (!this.all.some(isStarved)) return;
     const { clock, options } = this.#cluster.context;
     for (const partition of this.#ready) {
-      if (!partition.isPaused && partition.position !== partition.loopEnd) continue;
-      this.fetcher.freed(partition.refetch());
-      partition.notBeforeMs = clock.monotonicMs() + options.retryBackoffMs;
+      if (this.fetcher.bufferedBytes <= 0.75 * this.#options.bufferBytes) return;
+      if (!mayDrop(partition) || partition.isFetching || partition.isChecking) continue;
+      this.fetcher.freed(partition.truncate(partition.position, -1));
       this.#ready.delete(partition);
+      if (!partition.isPaused) partition.notBeforeMs = clock.monotonicMs() + options.retryBackoffMs;
     }
   }
 

@@ -10,6 +10,7 @@ const urlFor = (headers: Record<string, string>) => forwardedUrl(own, headers, (
 test.each([
   [{}, own],
   [{ "x-forwarded-host": "inner" }, own],
+  [{ "x-forwarded-host": "inner", "x-forwarded-proto": "https" }, "https://inner"],
   [{ "x-forwarded-host": "shop.test", "x-forwarded-port": "8080" }, "http://shop.test:8080"],
   [{ "x-forwarded-host": "shop.test", "x-forwarded-port": "443", "x-forwarded-proto": "https" }, "https://shop.test"],
   [{ "x-forwarded-proto": "https", "x-forwarded-prefix": "/kafka/rest/" }, "https://inner:8082/kafka/rest"],

@@ -16,7 +16,7 @@ function parameterOf(headers: IncomingHttpHeaders, name: string): string | undef
   return found?.slice(name.length + 1).replace(/^"(.*)"$/, "$1");
 }
 
-/** Some proxies send the port in a header of its own, and others only in `Host`. */
+/** Some proxies send the port in a header of its own, and others only in `Host`. With another scheme, that is the backend's. */
 function withPort(host: string, ownHost: string, headers: IncomingHttpHeaders): string {
   if (/:\d+$/.test(host)) return host;
   const port = firstOf(headers["x-forwarded-port"]) ?? "";
@@ -41,6 +41,6 @@ export function forwardedUrl(
   const scheme =
     proto === "https" || proto === "wss" ? "https" : proto === "http" || proto === "ws" ? "http" : ownScheme;
   const prefix = (firstOf(headers["x-forwarded-prefix"]) ?? "").replace(/\/$/, "");
-  const place = host === undefined ? ownHost : withPort(host, ownHost!, headers);
+  const place = host === undefined ? ownHost : withPort(host, scheme === ownScheme ? ownHost! : "", headers);
   return `${scheme}://${place}${prefixPattern.test(prefix) ? prefix : ""}`;
 }

@@ -79,6 +79,7 @@ test.each([
   ["postgresql", "int", "0", "'abc'"],
   ["postgresql", "text", "a", "CONCAT('a', CHR(0))"],
   ["mariadb", "int", "0", "'abc'"],
+  ["mariadb", "decimal(5, 2)", "1.5", "'1.5x'"],
   ["mariadb", "varchar(9) CHARACTER SET latin1", "ä", "'😀'"],
 ] as const)("in %s, a string that a column of %s cannot hold has no match", async (kind, type, stored, other) => {
   await using site = await startSite(kind);

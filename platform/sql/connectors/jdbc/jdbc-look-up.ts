@@ -49,10 +49,10 @@ function isImpossibleKey(error: unknown, keys: readonly SqlValue[], texts: reado
   if (message.endsWith("(SQLSTATE 22003)"))
     return [...keys.filter((key) => typeof key === "number" || typeof key === "bigint"), ...texts].some(isQuoted);
   if (/\(SQLSTATE (22P02|2200[78])\)$/.test(message)) return texts.some(isQuoted);
-  // Both: a character that the encoding lacks.
-  return (
-    /\((SQLSTATE (22021|22P05)|error (1267|127[01]|3988))\)$/.test(message) && texts.some((text) => /[^ -~]/.test(text))
-  );
+  if (message.endsWith("(SQLSTATE 22021)")) return texts.some((text) => text.includes("\0"));
+  // Both: a character that the column's encoding lacks.
+  const isUnconvertible = /"UTF8".*"\w+".*\(SQLSTATE 22P05\)$|\(error (1267|127[01]|3988)\)$/.test(message);
+  return isUnconvertible && texts.some((text) => /[^ -~]/.test(text));
 }
 
 export class JdbcLookUp implements LookUp {
@@ -131,7 +131,7 @@ export class JdbcLookUp implements LookUp {
 
   async #rowsByKey(keys: readonly (readonly SqlValue[])[]): Promise<(readonly Row[])[]> {
     const result = await this.#query(keys);
-    if (result !== null) return this.#lookUpQuery.rowsByKey(result, keys.length);
+    if (result !== null) return this.#lookUpQuery.rowsByKey(result, keys);
     if (keys.length === 1) return [[]];
     const middle = keys.length >> 1;
     return [...(await this.#rowsByKey(keys.slice(0, middle))), ...(await this.#rowsByKey(keys.slice(middle)))];

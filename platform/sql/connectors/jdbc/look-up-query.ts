@@ -20,48 +20,54 @@ export class LookUpQuery {
   readonly #columns: readonly number[];
   readonly #options: JdbcTable;
   readonly #texts = new Map<number, string>();
-  /** For each part of the key, whether it is declared as a string. */
-  readonly #areStrings: readonly boolean[];
-  /** MySQL converts a string for a numeric column, so that `abc` equals 0. The masks then compare the column's text. */
-  readonly #comparesTexts: boolean;
+  /** The places in a key of the parts that are declared as strings. */
+  readonly #stringParts: readonly number[];
+  /** MySQL converts a string for a numeric column, so that `abc` equals 0. These parts are selected too, to undo that. */
+  readonly #checkedParts: readonly number[];
+  /** The columns of the result before its masks. */
+  readonly #selected: readonly number[];
 
   constructor(table: ConnectedTable, key: readonly number[], columns: readonly number[], options: JdbcTable) {
     this.#table = table;
     this.#key = key;
     this.#columns = columns;
     this.#options = options;
-    this.#areStrings = key.map((column) => ["VARCHAR", "CHAR"].includes(table.columns[column]!.type.kind));
-    this.#comparesTexts = options.dialect.name === "MySQL" && this.#areStrings.includes(true);
+    this.#stringParts = [...key.keys()].filter((at) =>
+      ["VARCHAR", "CHAR"].includes(table.columns[key[at]!]!.type.kind),
+    );
+    this.#checkedParts = options.dialect.name === "MySQL" ? this.#stringParts : [];
+    const checked = new Set(this.#checkedParts.map((at) => key[at]!));
+    this.#selected = [...columns, ...[...checked].filter((column) => !columns.includes(column))];
   }
 
   /** The parts of these keys that are declared as strings. */
   textsOf(keys: readonly Key[]): string[] {
-    return keys.flatMap((key) => key.filter((_, at) => this.#areStrings[at]).map(String));
-  }
-
-  #countFor(keyCount: number): number {
-    return keyCounts.find((each) => each >= Math.max(keyCount, this.#comparesTexts ? 2 : 1))!;
+    return keys.flatMap((key) => this.#stringParts.map((at) => String(key[at])));
   }
 
   /** The query for these keys, with the columns of its result. */
   of(keys: readonly Key[]): { readonly sql: string; readonly values: SqlValue[]; readonly columns: Field[] } {
-    const count = this.#countFor(keys.length);
+    const count = keyCounts.find((each) => each >= keys.length)!;
     if (!this.#texts.has(count)) this.#texts.set(count, this.#textFor(count));
     const values = Array.from({ length: count }, (_, at) => keys[at] ?? keys[0]!).flat();
     const masks = Array.from({ length: maskCountOf(count) }, (_, at) => ({ name: `mask ${at}`, type: intType }));
-    const columns = [...this.#columns.map((column) => this.#table.columns[column]!), ...masks];
+    const columns = [...this.#selected.map((column) => this.#table.columns[column]!), ...masks];
     return { sql: this.#texts.get(count)!, values: count === 1 ? values : [...values, ...values], columns };
   }
 
   /** Divides the rows of the result among the keys. */
-  rowsByKey(result: readonly Row[], keyCount: number): (readonly Row[])[] {
-    if (this.#countFor(keyCount) === 1) return [result];
+  rowsByKey(result: readonly Row[], keys: readonly Key[]): (readonly Row[])[] {
     const width = this.#columns.length;
-    const found = Array.from({ length: keyCount }, (): Row[] => []);
+    const firstMask = this.#selected.length;
+    const found = keys.map((): Row[] => []);
     for (const row of result) {
       const own = row.slice(0, width);
-      for (let at = 0; at < keyCount; at++)
-        if (((row[width + Math.floor(at / maskBits)] as number) >> (at % maskBits)) & 1) found[at]!.push(own);
+      const storedAt = (part: number) => row[this.#selected.indexOf(this.#key[part]!)];
+      for (const [at, key] of keys.entries()) {
+        const mask = keys.length === 1 ? 1 : (row[firstMask + Math.floor(at / maskBits)] as number);
+        if (((mask >> (at % maskBits)) & 1) === 0) continue;
+        if (!this.#checkedParts.some((part) => isConverted(key[part], storedAt(part)))) found[at]!.push(own);
+      }
     }
     return found;
   }
@@ -71,13 +77,12 @@ export class LookUpQuery {
     const names = this.#key.map((column) => quoteName(this.#table.columns[column]!.name, dialect));
     let parameterCount = 0;
     const parameter = (): string => dialect.parameter(parameterCount++);
-    const compared = names.map((name, at) => (this.#comparesTexts && this.#areStrings[at] ? `CONCAT(${name})` : name));
-    const equality = (sides = names): string => sides.map((side) => `${side} = ${parameter()}`).join(" AND ");
+    const equality = (): string => names.map((name) => `${name} = ${parameter()}`).join(" AND ");
     const each = (length: number, textOf: (at: number) => string) => Array.from({ length }, (_, at) => textOf(at));
     const masks = each(maskCountOf(count), (mask) =>
       each(
         Math.min(maskBits, count - mask * maskBits),
-        (bit) => `CASE WHEN ${equality(compared)} THEN ${2 ** bit} ELSE 0 END`,
+        (bit) => `CASE WHEN ${equality()} THEN ${2 ** bit} ELSE 0 END`,
       ).join(" + "),
     );
     const where =
@@ -85,8 +90,12 @@ export class LookUpQuery {
         ? `${names[0]} IN (${each(count, parameter).join(", ")})`
         : each(count, () => `(${equality()})`).join(" OR ");
     const named = masks.map((mask, at) => `${mask} AS blumfeld_mask_${at}`);
-    return `${selectOf(this.#table, this.#columns, this.#options, named)} WHERE ${where}`;
+    return `${selectOf(this.#table, this.#selected, this.#options, named)} WHERE ${where}`;
   }
 }
 
 const maskCountOf = (keyCount: number): number => (keyCount === 1 ? 0 : Math.ceil(keyCount / maskBits));
+
+const isNumber = (text: unknown): boolean => /^\s*[-+]?(\d+\.?\d*|\.\d+)(e[-+]?\d+)?\s*$/i.test(String(text));
+
+const isConverted = (wanted: unknown, stored: unknown): boolean => isNumber(stored) && !isNumber(wanted);
