@@ -127,6 +127,8 @@ export class AssignedPartition {
   fetchLimit = Number.POSITIVE_INFINITY;
   /** The position at which a loop with the option `until` has stopped reading. */
   loopEnd: number | null = null;
+  /** Set while such a loop takes an item. Markers or a gap may be all that lies before this offset. */
+  takeLimit = Number.POSITIVE_INFINITY;
   generation = 0;
   isFetching = false;
   notBeforeMs = 0;
@@ -402,6 +404,10 @@ export class AssignedPartition {
         chunk.at += size;
         this.tracker.position = Math.max(this.position, view.nextOffset);
         continue;
+      }
+      if (view.baseOffset >= this.takeLimit) {
+        this.tracker.position = Math.max(this.position, this.takeLimit);
+        return null;
       }
       const records = batchRecordsBytes(view, { outputBytesMax: options.decompressedBytesMax });
       if (records instanceof DecompressionProblem) throw this.#decompressionError(records, chunk);

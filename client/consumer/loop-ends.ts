@@ -35,10 +35,16 @@ export class LoopEnds {
   }
 
   /** Later records, which may have arrived after the loop began, stay in the partition's buffer. */
-  mayTake(partition: AssignedPartition): boolean {
-    const isBeforeEnd = partition.position < (this.#endsByKey.get(partition.key) ?? Number.MAX_SAFE_INTEGER);
-    if (!isBeforeEnd) partition.loopEnd = partition.position;
-    return isBeforeEnd;
+  takeBefore<Item>(partition: AssignedPartition, take: () => Item | null): Item | null {
+    const end = this.#endsByKey.get(partition.key) ?? Number.POSITIVE_INFINITY;
+    partition.takeLimit = end;
+    try {
+      const item = partition.position < end ? take() : null;
+      if (item === null && partition.position >= end) partition.loopEnd = partition.position;
+      return item;
+    } finally {
+      partition.takeLimit = Number.POSITIVE_INFINITY;
+    }
   }
 
   get isReached(): boolean {

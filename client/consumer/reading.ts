@@ -184,7 +184,7 @@ export class Reading {
     const take: Take<Item> =
       ends === null
         ? takeWanted
-        : (partition, options) => (ends.mayTake(partition) ? takeWanted(partition, options) : null);
+        : (partition, options) => ends.takeBefore(partition, () => takeWanted(partition, options));
     let waitingCount = 0;
     return createReader<Item>(
       {

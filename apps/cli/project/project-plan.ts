@@ -98,8 +98,10 @@ export async function applyProject(planning: Planning, cluster = overNetwork): P
         "nothing was changed; read the plan, and carry it out with `blum apply --yes`",
       );
     }
-    await makeChanges(admin, changes, (warning) => io.error(warningLine(warning)));
-    await cluster.labelTopics(admin, project, project.name);
+    await Promise.all([
+      makeChanges(admin, changes, (warning) => io.error(warningLine(warning))),
+      cluster.labelTopics(admin, project, project.name),
+    ]);
     const made = flags.json === true ? changes : changes.map((change) => ({ ...change, warnings: [] }));
     printChanges(io, flags, made, "made");
   });

@@ -195,6 +195,8 @@ export interface SinkHost extends ConnectorHost {
   readonly isIndivisible?: (() => boolean) | undefined;
   /** Set if the job's results replace all rows that the table had before the job's first checkpoint. */
   readonly replacesRows?: boolean | undefined;
+  /** Set if the table had another query before. Then even an empty table is a result, which its readers keep meanwhile. */
+  readonly isRecomputed?: boolean | undefined;
   /** Returns a store on disk that ends with the run. Throws if it has no room for so many more bytes. */
   readonly scratch?: ((bytes: number) => Pick<StateStore, "get" | "range" | "restore">) | undefined;
   /** Returns the object that the job's sinks share under this name, such as the writer of a Kafka transaction. The first call creates it. */

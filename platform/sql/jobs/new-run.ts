@@ -26,6 +26,7 @@ interface JobParts {
   readonly skips: SkippedRecords;
   readonly aheadMsMax: number;
   readonly replacesRows: boolean;
+  readonly isRecomputed: boolean;
   onStop(stop: TableStop): Promise<void>;
 }
 
@@ -59,7 +60,7 @@ export function newRun(parts: JobParts, lookUps: LookUp[], watches: RunWatches, 
         notices.hostOf(ofSource, source.table),
       ),
     openSink: (sink, number, ofRun) => {
-      const sinkHost = { ...ofSink(number), ...ofRun, replacesRows };
+      const sinkHost = { ...ofSink(number), ...ofRun, replacesRows, isRecomputed: parts.isRecomputed };
       if (sink.open !== undefined) return sink.open(sinkHost);
       const { table } = sink;
       if (table === null) return parts.results!;

@@ -555,6 +555,7 @@ export class RunningJob {
       skips: this.#skips,
       aheadMsMax: this.#aheadMsMax,
       replacesRows: this.#job.standing !== undefined || this.#recomputes,
+      isRecomputed: this.#recomputes,
       onStop: (stop: TableStop) => this.#onStop(stop),
     };
     this.#run = newRun(parts, lookUps, watches, this.#options);

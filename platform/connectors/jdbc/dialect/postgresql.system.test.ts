@@ -7,6 +7,7 @@ const { tried } = vi.hoisted(() => ({ tried: [] as boolean[] }));
 vi.mock("pg", () => {
   /** Stands in for the driver's client. Its server has only `hostnossl` entries in pg_hba.conf, so it refuses connections with TLS. */
   class Client {
+    readonly connection = { stream: {} };
     readonly #hasTls: boolean;
     constructor({ ssl }: { readonly ssl: object | false }) {
       this.#hasTls = ssl !== false;

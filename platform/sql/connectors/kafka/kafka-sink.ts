@@ -29,6 +29,7 @@ export class KafkaSink implements Sink {
   readonly #lastChanges: LastChanges | null;
   #staged: StagedRecords | null;
   readonly #replacesRows: boolean;
+  readonly #isRecomputed: boolean;
   /** For `round-robin`: the number of partitions of each topic, and the partition of its next record. */
   readonly #turns = new Map<string, { readonly count: number; next: number }>();
 
@@ -102,6 +103,7 @@ export class KafkaSink implements Sink {
     this.#lastChanges =
       options.buffer && new LastChanges(options.buffer, host.timers, (records) => this.#writer.sendNow(records));
     this.transaction = transactionalId === null ? null : this.#writer;
+    this.#isRecomputed = host.isRecomputed === true;
     this.#replacesRows = host.replacesRows === true;
     this.#staged = this.#replacesRows ? new StagedRecords(options, host) : null;
   }
@@ -111,7 +113,7 @@ export class KafkaSink implements Sink {
   }
 
   async open(prepared: Uint8Array | null): Promise<void> {
-    if (prepared !== null || !(await this.#staged?.hasOldRecords())) this.#staged = null;
+    if (prepared !== null || !(this.#isRecomputed || (await this.#staged?.hasOldRecords()))) this.#staged = null;
     await this.#key?.prepare?.();
     await this.#value.prepare?.();
     if (this.#options.partitioner !== "round-robin") return;
