@@ -53,8 +53,13 @@ class WatchedField {
       this.longestGap = Math.max(this.longestGap, this.#gap);
       this.#gap = 0;
     }
-    for (const field of this.inner) field.onValue((value as Row)[field.index] ?? null, timeMs);
+    if (this.inner.length > 0) onFields(this.inner, value as Row, timeMs);
   }
+}
+
+function onFields(fields: readonly WatchedField[], row: Row, timeMs: number): void {
+  // An iterator would be allocated for each row, until V8 has optimized the loop.
+  for (let at = 0; at < fields.length; at++) fields[at]!.onValue(row[fields[at]!.index] ?? null, timeMs);
 }
 
 const flattened = (field: WatchedField): WatchedField[] => [field, ...field.inner.flatMap(flattened)];
@@ -84,7 +89,7 @@ export class ArrivingFields {
   }
 
   onRow(row: Row, timeMs: number): void {
-    for (const column of this.#columns) column.onValue(row[column.index] ?? null, timeMs);
+    onFields(this.#columns, row, timeMs);
   }
 
   /** Call this after each batch. Returns null if there is nothing to store. */
