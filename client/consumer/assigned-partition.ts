@@ -375,11 +375,17 @@ export class AssignedPartition {
       if (batch === null) return null;
       this.#iterator ??= batch[Symbol.iterator]();
       const message = this.#iterator.nextMessage();
-      if (message !== null) {
-        this.tracker.position = message.offset + 1;
-        return message;
+      if (message === null) {
+        this.#closeBatch(batch.nextOffset);
+        continue;
       }
-      this.#closeBatch(batch.nextOffset);
+      if (message.offset >= this.takeLimit) {
+        this.releaseBatch();
+        this.tracker.position = Math.max(this.position, this.takeLimit);
+        return null;
+      }
+      this.tracker.position = message.offset + 1;
+      return message;
     }
   }
 

@@ -202,9 +202,8 @@ export class PartitionSet {
 
   /** Frees a quarter of the buffer, if a partition needs that. The dropped records are fetched again when they are wanted. */
   #makeRoom(mayDrop: (partition: AssignedPartition) => boolean): void {
-    const isStarved = (partition: AssignedPartition) =>
-      !partition.hasData && !partition.isPaused && !isAtLoopEnd(partition);
-    if (!this.all.some(isStarved)) return;
+    // A partition at the end of a loop counts too, because the next loop may want more of it.
+    if (this.all.every((partition) => partition.hasData || partition.isPaused)) return;
     const { clock, options } = this.#cluster.context;
     for (const partition of this.#ready) {
       if (this.fetcher.bufferedBytes <= 0.75 * this.#options.bufferBytes) return;

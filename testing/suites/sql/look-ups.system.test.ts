@@ -80,6 +80,8 @@ test.each([
   ["postgresql", "text", "a", "CONCAT('a', CHR(0))"],
   ["mariadb", "int", "0", "'abc'"],
   ["mariadb", "decimal(5, 2)", "1.5", "'1.5x'"],
+  ["mariadb", "date", "2024-01-01", "'2024-01-01x'"],
+  ["mariadb", "time", "00:00:00", "'abc'"],
   ["mariadb", "varchar(9) CHARACTER SET latin1", "ä", "'😀'"],
 ] as const)("in %s, a string that a column of %s cannot hold has no match", async (kind, type, stored, other) => {
   await using site = await startSite(kind);

@@ -22,7 +22,7 @@ export class LookUpQuery {
   readonly #texts = new Map<number, string>();
   /** The places in a key of the parts that are declared as strings. */
   readonly #stringParts: readonly number[];
-  /** MySQL converts a string for a numeric column, so that `abc` equals 0. These parts are selected too, to undo that. */
+  /** MySQL converts a string for a column of numbers or dates, so that `abc` equals 0. These parts are selected too, to undo that. */
   readonly #checkedParts: readonly number[];
   /** The columns of the result before its masks. */
   readonly #selected: readonly number[];
@@ -98,4 +98,8 @@ const maskCountOf = (keyCount: number): number => (keyCount === 1 ? 0 : Math.cei
 
 const isNumber = (text: unknown): boolean => /^\s*[-+]?(\d+\.?\d*|\.\d+)(e[-+]?\d+)?\s*$/i.test(String(text));
 
-const isConverted = (wanted: unknown, stored: unknown): boolean => isNumber(stored) && !isNumber(wanted);
+const isDateOrTime = (text: unknown): boolean =>
+  /^(\d{4}-\d\d-\d\d|(\d{4}-\d\d-\d\d[ T]|-)?\d+:\d\d(:\d\d(\.\d+)?)?) *$/i.test(String(text));
+
+const isConverted = (wanted: unknown, stored: unknown): boolean =>
+  [isNumber, isDateOrTime].some((hasShape) => hasShape(stored) && !hasShape(wanted));
