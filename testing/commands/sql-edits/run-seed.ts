@@ -116,7 +116,9 @@ class Sequence {
 
   async #settle(versions: readonly Project[]): Promise<void> {
     for (const endMs = performance.now() + settleMsMax; ; await delay(lookEveryMs)) {
-      const difference = await this.#difference(versions);
+      // A part of the input may give the same answer as all of it, and a larger part another one.
+      const isReading = await this.#site.hasUnreadRecords();
+      const difference = isReading ? "a job has unread records" : await this.#difference(versions);
       if (difference === null) return;
       if (performance.now() > endMs) throw new Error(difference);
     }

@@ -80,6 +80,11 @@ export async function startSite(hasDatabase: boolean, defer: Defer) {
     async restartGateway(): Promise<void> {
       gateway = await startGateway();
     },
+    async hasUnreadRecords(): Promise<boolean> {
+      const response = await fetch(`${environment.BLUM_GATEWAY}/jobs/overview`);
+      const { jobs } = (await response.json()) as { jobs: { state: string; "pending-records": number | null }[] };
+      return jobs.some((job) => job.state === "RUNNING" && job["pending-records"] !== 0);
+    },
     /** Reads the rows of each table without SQL's engine. */
     async tables(): Promise<[name: string, rows: Row[]][]> {
       const found: [string, Row[]][] = [];
