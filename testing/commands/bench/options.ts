@@ -1,5 +1,7 @@
 // The command line of `npm run check -- bench`.
+import { resolve } from "node:path";
 import { parseArgs } from "node:util";
+import { blumPath } from "../../support/started-process.ts";
 
 export const usage = `npm run check -- bench [MEASURE…] [options]
   MEASURE           start produce-64k produce-16k produce-single fetch latency catch-up memory partitions (plain: all of these),
@@ -49,6 +51,8 @@ export const usage = `npm run check -- bench [MEASURE…] [options]
                     sizes: large tables with a heap of 256 MB; one by name too: sizes-table, sizes-hop, sizes-lake, sizes-queue,
                     distance: work with a distant database, bucket and broker, and with peers that vanish; one by name too:
                     distance-look-ups, distance-restore, distance-commands, distance-vanished,
+                    pipeline: from rows of PostgreSQL to a sum of ksqlDB or SQL, at several rates (needs ss); with one query:
+                    pipeline-one; with twenty: pipeline-many,
                     live-table: reading a table by its name, after few and after many updates,
                     state: the state store on disk by itself, with ten million keys; state-large: with a hundred million,
                     streams: applications of Kafka Streams' API; one by name too: streams-filter, streams-count, streams-windows, streams-join,
@@ -59,7 +63,7 @@ export const usage = `npm run check -- bench [MEASURE…] [options]
   --against tansu   run what it can do of the same work on tansu, a broker in Rust that keeps records in memory (built by cargo)
   --against flink   only with sql: run the same queries on Apache Flink too
   --against java    only with connect, lake, streams or ksql: run the same connectors on Apache Kafka's Connect worker too, or the same applications with Java's
-                    Kafka Streams
+                    Kafka Streams. With pipeline: Apache Kafka, Debezium and Kafka Streams
   --against debezium  only with cdc: run Debezium on Apache Kafka's Connect worker too
   --against mirrormaker  only with standby: let MirrorMaker 2 follow the same load too
   --against bullmq  only with queue: run the same jobs with BullMQ on Redis too (fetched with npm and micromamba)
@@ -71,6 +75,7 @@ export const usage = `npm run check -- bench [MEASURE…] [options]
   --quick           one short round: does it run, not how fast
   --broker COMMAND  start our broker by this command line, {props} being its properties file. For a profile:
                     --broker 'node --cpu-prof --cpu-prof-dir=DIRECTORY bin/blum start --config {props}'
+  --blum PATH       only with pipeline: measure the program bin/blum of another built checkout
   --write           store each measure when it ends, and update the figures of docs/performance.md and README.md
   --json            the machine and the rows, for a program`;
 
@@ -87,6 +92,8 @@ export type Options = {
   readonly isQuick: boolean;
   /** The command line that starts Blumfeld's broker. */
   readonly command: string | undefined;
+  /** The program that starts the pipeline. */
+  readonly blum: string;
   readonly isWriting: boolean;
   readonly isJson: boolean;
   readonly isHelp: boolean;
@@ -109,6 +116,7 @@ export function readOptions(): Options {
       parallelism: { type: "string", default: "1" },
       quick: { type: "boolean", default: false },
       broker: { type: "string" },
+      blum: { type: "string", default: blumPath },
       write: { type: "boolean", default: false },
       json: { type: "boolean", default: false },
       help: { type: "boolean", default: false },
@@ -124,6 +132,7 @@ export function readOptions(): Options {
     parallelism: countOf("--parallelism", values.parallelism),
     isQuick: values.quick,
     command: values.broker,
+    blum: resolve(values.blum),
     isWriting: values.write,
     isJson: values.json,
     isHelp: values.help,

@@ -14,6 +14,7 @@ import { lakeSuite } from "./lake/lake-suite.ts";
 import type { Row } from "./measure.ts";
 import { measureMqtt, mqttFigures } from "./mqtt/mqtt-measures.ts";
 import type { Options } from "./options.ts";
+import { pipelineSuite } from "./pipeline/pipeline-suite.ts";
 import { queueSuite } from "./queue/queue-suite.ts";
 import { measureQuiet, quietFigures } from "./quiet-measure.ts";
 import { measureRegistry, registryFigures } from "./registry/registry-measures.ts";
@@ -76,6 +77,7 @@ export function platformSuites(options: Options): Suite[] {
     standbySuite(options),
     queueSuite(options),
     sizesSuite(options),
+    pipelineSuite(options),
     ...Object.values(worksByPeer).flatMap(({ timed }) =>
       timed.map(({ figures, measure, name }) => ({
         ...ownSuite(`distance-${name}`, figures, rounds, measure),

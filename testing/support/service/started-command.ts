@@ -25,6 +25,7 @@ export type ServiceName = keyof typeof titles;
 export type Ending = "Ctrl+C" | "SIGINT" | "SIGTERM" | "SIGKILL";
 
 export interface StartedCommand {
+  readonly pid: number;
   readonly bootstrap: string;
   /** The latest address that the command has printed for each service. */
   readonly urls: Readonly<Record<ServiceName, string>>;
@@ -72,6 +73,7 @@ export async function startCommand(blum: string, folder: string, args: readonly 
   });
   await started.line((line) => line.startsWith("  export "));
   return {
+    pid: started.pid,
     bootstrap,
     urls,
     output: () => output,

@@ -1,4 +1,5 @@
 // Decides which runs and which rows `--write` accepts for the manual.
+import { blumPath } from "../../../support/started-process.ts";
 import type { Row } from "../measure.ts";
 import type { Options } from "../options.ts";
 import type { Origin, Result } from "./result.ts";
@@ -8,7 +9,7 @@ const roundCountMin = 3;
 /** On one core, what the compilers take is missing from the throughput. */
 const compilerPercentMax = 10;
 
-export type Run = Pick<Options, "against" | "command" | "isQuick" | "names" | "parallelism" | "rounds">;
+export type Run = Pick<Options, "against" | "blum" | "command" | "isQuick" | "names" | "parallelism" | "rounds">;
 
 /** Throws before anything is measured if the run's figures could not be published. */
 export function mustBePublishable(run: Run, nodeVersion: string, imageNodeMajor: number): void {
@@ -18,6 +19,7 @@ export function mustBePublishable(run: Run, nodeVersion: string, imageNodeMajor:
   if (needsRounds && run.rounds < roundCountMin)
     throw refusal(`--rounds is ${run.rounds}, and must be at least ${roundCountMin}`);
   if (run.command !== undefined) throw refusal("the manual describes this build; remove --broker");
+  if (run.blum !== blumPath) throw refusal("the manual describes this build; remove --blum");
   if (run.parallelism !== 1) throw refusal("the manual compares engines with one thread; remove --parallelism");
   if (Number.parseInt(nodeVersion, 10) !== imageNodeMajor)
     throw refusal(

@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { blumPath } from "../../../support/started-process.ts";
 import { type Figure, judge, type Row } from "../measure.ts";
 import { productionFigures } from "../production-measure.ts";
 import { compilerFigure } from "../steps.ts";
@@ -23,6 +24,7 @@ const run: Run = {
   command: undefined,
   isQuick: false,
   names: ["headline", "start"],
+  blum: blumPath,
   parallelism: 1,
   rounds: 3,
 };
@@ -31,6 +33,7 @@ test.each<[Partial<Run>, string]>([
   [{ isQuick: true }, "remove --quick"],
   [{ rounds: 2 }, "--rounds is 2, and must be at least 3"],
   [{ command: "other" }, "remove --broker"],
+  [{ blum: "other/bin/blum" }, "remove --blum"],
   [{ parallelism: 2 }, "remove --parallelism"],
   [{ against: undefined }, "headline needs --against kafka"],
   [{ names: ["start", "mqtt"] }, "no table for mqtt"],

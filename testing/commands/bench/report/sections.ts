@@ -177,6 +177,15 @@ the CPU time for a row allows.`,
     labelOf: allFigures,
   },
   {
+    title: "From a database to a sum",
+    names: /^pipeline-/,
+    peer: { title: "the Java stack", against: "java" },
+    text: `Capture reads a table of orders from PostgreSQL, and a query sums them by shop. The Java stack is Apache Kafka,
+Debezium and Kafka Streams. Both sides work exactly once, write JSON without schemas, and have their defaults otherwise.
+The figures are for all processes except PostgreSQL, and each round checks the sums. The backlog has 100,000 rows.`,
+    labelOf: ({ figure }) => (figure.includes("packets") ? undefined : figure),
+  },
+  {
     title: "Distant peers",
     names: /^distance-/,
     text: `A round trip takes 2 ms to the database, 50 ms to the bucket, and 80 ms from the command line to the broker. A database
