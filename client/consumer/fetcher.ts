@@ -4,7 +4,7 @@
 // A fetch that finds no records waits at the broker, and delays later requests on its connection. So each broker has two lanes, each with its own session and
 // connection: while the first lane waits, the second fetches partitions that were moved by a seek or whose buffer ran out, and waits only briefly.
 
-import { uuidZero } from "@blumfeld/core/base";
+import { Gathering, uuidZero } from "@blumfeld/core/base";
 import { batchHeaderBytes, isEpochAboveNext, numberFromInt64, topicPartitionKey } from "@blumfeld/core/model";
 import { ApiKey, ErrorCode, errorOf, type FetchResponse } from "@blumfeld/core/protocol";
 import { clientError, errorFromCode, KafkaError } from "../base/errors.ts";
@@ -61,8 +61,10 @@ export class Fetcher {
   readonly #topicChange: TopicChange;
   readonly #detours: DamageDetours;
   readonly #lanes = new Map<number, readonly [FetchLane, FetchLane]>();
-  /** The ids of brokers that throttle this consumer. For each of them a timer is running that resumes fetching. */
-  readonly #throttled = new Set<number>();
+  /** By the brokers' ids. Empty without `gatherMsMax`. */
+  readonly #gatherings = new Map<number, Gathering>();
+  /** The ids of brokers from which nothing is fetched now. For each of them a timer is running that resumes fetching. */
+  readonly #resting = new Set<number>();
   readonly #abort = new AbortController();
   readonly #stopListening: () => void;
   readonly #memory: ResponseMemory;
@@ -164,7 +166,7 @@ export class Fetcher {
     if (toReset.length > 0) void this.#reset(toReset);
     if (toCheck.length > 0) void this.#check(toCheck);
     for (const [nodeId, partitions] of byNode) {
-      if (this.#isThrottled(nodeId)) continue;
+      if (this.#isResting(nodeId, partitions, now)) continue;
       const lane = this.#lanesOf(nodeId).find(({ isBusy }) => !isBusy);
       if (lane !== undefined) void this.#fetch(lane, partitions);
     }
@@ -185,17 +187,31 @@ export class Fetcher {
     this.schedule();
   }
 
-  /** Whether the broker with this id throttles the consumer. Until the throttle time is over, partitions can still be fetched from other brokers. */
-  #isThrottled(nodeId: number): boolean {
-    const leftMs = this.#cluster.throttleLeftMs(nodeId, "fetch");
-    if (leftMs > 0 && !this.#throttled.has(nodeId)) {
-      this.#throttled.add(nodeId);
+  /** Whether the broker throttles the consumer, or records are gathering there. Other brokers are still asked meanwhile. */
+  #isResting(nodeId: number, partitions: readonly AssignedPartition[], now: number): boolean {
+    const gatheringMs = (this.#gatherings.get(nodeId)?.endMs ?? now) - now;
+    const gathers = gatheringMs > 0 && partitions.every((partition) => this.#isAtEnd(partition));
+    const leftMs = Math.max(this.#cluster.throttleLeftMs(nodeId, "fetch"), gathers ? gatheringMs : 0);
+    if (leftMs > 0 && !this.#resting.has(nodeId)) {
+      this.#resting.add(nodeId);
       this.#cluster.context.deadlines.after(leftMs, () => {
-        this.#throttled.delete(nodeId);
+        this.#resting.delete(nodeId);
         this.schedule();
       });
     }
     return leftMs > 0;
+  }
+
+  #isAtEnd({ fetchOffset, progress }: AssignedPartition): boolean {
+    if (progress === null) return false;
+    return fetchOffset >= (this.#options.isReadCommitted ? progress.lastStableOffset : progress.highWatermark);
+  }
+
+  #onRecords(nodeId: number): void {
+    const { gatherMsMax } = this.#options;
+    if (gatherMsMax === 0) return;
+    if (!this.#gatherings.has(nodeId)) this.#gatherings.set(nodeId, new Gathering(gatherMsMax));
+    this.#gatherings.get(nodeId)!.onBatch(this.#cluster.context.clock.monotonicMs());
   }
 
   #isFetchable(partition: AssignedPartition): boolean {
@@ -343,6 +359,7 @@ export class Fetcher {
       }
     }
     this.#memory.onResponse(responseBytes);
+    if (responseBytes > 0) this.#onRecords(lane.nodeId);
     if (hasData) this.#onData();
   }
 

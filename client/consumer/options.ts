@@ -46,6 +46,11 @@ export interface ConsumerOptions extends ClientOptions, GroupOptions {
   readonly fetchBytesMin?: number;
   /** How long the broker waits for `fetchBytesMin`, in milliseconds. Default 500. */
   readonly fetchWaitMsMax?: number;
+  /**
+   * While records arrive steadily and the consumer keeps up, it fetches only once in this many milliseconds, which saves
+   * CPU time on both sides. Unlike with `fetchBytesMin`, a few records after a pause come at once. Default 0.
+   */
+  readonly gatherMsMax?: number;
   /** The most bytes in a fetch answer. A single larger batch is still returned. Default 50 MiB. */
   readonly fetchBytesMax?: number;
   /** The most bytes per partition in a fetch answer. Default 1 MiB. */
@@ -83,6 +88,7 @@ const consumerOptionNames: Readonly<Record<Exclude<keyof ConsumerOptions, keyof 
   isolationLevel: true,
   fetchBytesMin: true,
   fetchWaitMsMax: true,
+  gatherMsMax: true,
   fetchBytesMax: true,
   partitionBytesMax: true,
   partitionBufferBytes: true,
@@ -116,6 +122,7 @@ export interface ResolvedConsumerOptions {
   readonly isReadCommitted: boolean;
   readonly fetchBytesMin: number;
   readonly fetchWaitMsMax: number;
+  readonly gatherMsMax: number;
   readonly fetchBytesMax: number;
   readonly partitionBytesMax: number;
   readonly partitionBufferBytes: number;
@@ -171,6 +178,7 @@ export function resolveConsumerOptions(options: ConsumerOptions): ResolvedConsum
     isReadCommitted: isolation === "read_committed",
     fetchBytesMin: checkedNumber("fetchBytesMin", options.fetchBytesMin, 1, 0, int32Max),
     fetchWaitMsMax: checkedNumber("fetchWaitMsMax", options.fetchWaitMsMax, 500, 0, int32Max),
+    gatherMsMax: checkedNumber("gatherMsMax", options.gatherMsMax, 0, 0, int32Max),
     fetchBytesMax,
     partitionBytesMax,
     partitionBufferBytes: checkedNumber("partitionBufferBytes", options.partitionBufferBytes, 2 * partitionBytesMax, 1),

@@ -9,6 +9,7 @@ export * from "./copy.ts";
 export * from "./expiry-clock.ts";
 export * from "./failure-class.ts";
 export * from "./fair-share.ts";
+export * from "./gathering.ts";
 export * from "./group-by.ts";
 export * from "./housekeeping.ts";
 export { ownFile, requireInstalled } from "./installed.ts";

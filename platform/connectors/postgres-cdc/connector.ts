@@ -7,8 +7,8 @@ import { readPosition } from "./base/position.ts";
 import { postgresProblems, postgresSettings, unusedPostgresSettings } from "./base/settings.ts";
 import { outboxRewriter } from "./outbox-records.ts";
 
-/** Without a pause, a busy outbox's relay would spend a core on Kafka transactions of a few records each. */
-const outboxLingerMs = 15;
+/** An application waits for the records of its outbox, so they gather for less time than a table's changes. */
+const outboxGatherMs = 15;
 
 const connectorWith = (isSlotTemporary: boolean) =>
   defineSource({
@@ -35,8 +35,8 @@ const connectorWith = (isSlotTemporary: boolean) =>
       if (Object.keys(unused).length > 0) logger.warn({ settings: unused }, "some settings have no effect here");
       const reader = new PostgresReader({ config, logger, ownerLogin, task, isDryRun, isSlotTemporary });
       const rewrite = outboxRewriter(config);
-      const lingerMs = rewrite === undefined ? undefined : outboxLingerMs;
-      return startChangeTask({ ...context, reader, config, logger, from, isBefore, rewrite, lingerMs });
+      const gatherMsMax = rewrite === undefined ? undefined : outboxGatherMs;
+      return startChangeTask({ ...context, reader, config, logger, from, isBefore, rewrite, gatherMsMax });
     },
     capturedTables: async ({ config }) => (await import("./captured-tables.ts")).capturedTables(config),
     traces: async (config, action) => (await import("./source-traces.ts")).sourceTraces(config, action),

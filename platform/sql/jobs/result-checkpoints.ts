@@ -1,11 +1,7 @@
 // Takes a checkpoint soon after a job has written into its transaction, because readers see those results only then.
-import type { Clock, TimerHandle, Timers } from "@blumfeld/core/base";
+import { type Clock, Gathering, type TimerHandle, type Timers } from "@blumfeld/core/base";
 
-const pauseMsMin = 400;
-/** After a checkpoint, the job works at least this many times as long as the checkpoint has taken. */
-const pauseFactor = 8;
-/** One slow sync does not make checkpoints expensive, so the quickest of this many counts. */
-const recentCount = 3;
+const pauseMs = 400;
 
 export interface ResultCheckpointsOptions {
   readonly clock: Clock;
@@ -16,8 +12,8 @@ export interface ResultCheckpointsOptions {
 
 export class ResultCheckpoints {
   readonly #options: ResultCheckpointsOptions;
-  #earliestMs = 0;
-  #recentMs: readonly number[] = [];
+  /** Each checkpoint syncs the disk, so there are no bursts. */
+  readonly #gathering = new Gathering(pauseMs, 0);
   #timer: TimerHandle | null = null;
   #isEnded = false;
 
@@ -29,24 +25,23 @@ export class ResultCheckpoints {
   onResults(): void {
     if (this.#timer !== null || this.#isEnded) return;
     const { clock, take, timers } = this.#options;
-    const timer = timers.after(Math.max(0, this.#earliestMs - clock.monotonicMs()), async () => {
+    const timer = timers.after(Math.max(0, this.#gathering.endMs - clock.monotonicMs()), async () => {
       await take();
       // No checkpoint was possible, as during a snapshot. The next results ask again.
-      if (this.#timer === timer) this.#pause(pauseMsMin);
+      if (this.#timer === timer) this.#pause();
     });
     this.#timer = timer;
   }
 
   /** Call this after each checkpoint, whatever has caused it. It has committed all results so far. */
   onCheckpoint(tookMs: number): void {
-    this.#recentMs = [...this.#recentMs, tookMs].slice(-recentCount);
-    this.#pause(Math.max(pauseMsMin, pauseFactor * Math.min(...this.#recentMs)));
+    this.#pause(tookMs);
   }
 
-  #pause(pauseMs: number): void {
+  #pause(tookMs?: number): void {
     this.#timer?.cancel();
     this.#timer = null;
-    this.#earliestMs = this.#options.clock.monotonicMs() + pauseMs;
+    this.#gathering.onBatch(this.#options.clock.monotonicMs(), tookMs);
   }
 
   cancel(): void {

@@ -120,6 +120,11 @@ export interface KafkaStreamsOptions extends StreamsOptions, ClientOptions {
   /** The time between two commits, in milliseconds. Default: 100 with exactly-once, otherwise 30,000. Kafka's `commit.interval.ms`. */
   readonly commitIntervalMs?: number;
   /**
+   * Lets a thread that has processed all its input commit before `commitIntervalMs` is over: at once after a quiet
+   * time, and once in this many milliseconds under a steady flow. Default: it waits for the interval.
+   */
+  readonly earlyCommitMs?: number;
+  /**
    * How often processed records of the application's repartition topics are deleted. Default: 30,000. Kafka's `repartition.purge.interval.ms`.
    */
   readonly repartitionPurgeIntervalMs?: number;
@@ -211,7 +216,8 @@ export function resolveOptions(options: KafkaStreamsOptions, temporaryDirectory:
     streamThreads,
     taskTimeoutMs,
   };
-  for (const [name, value] of Object.entries({ ...numbers, commitIntervalMs: commitIntervalMs ?? 1 }))
+  const intervals = { commitIntervalMs: commitIntervalMs ?? 1, earlyCommitMs: options.earlyCommitMs ?? 1 };
+  for (const [name, value] of Object.entries({ ...numbers, ...intervals }))
     if (!(Number.isSafeInteger(value) && value >= 1))
       throw new RangeError(`${name} is ${value}: it must be an integer of at least 1`);
   const { autoOffsetReset = "earliest", cacheBytesMax, futureMsMax, maxTaskIdleMs, resultAheadMsMax } = options;
@@ -310,6 +316,7 @@ export function clientOptionsOf(options: KafkaStreamsOptions): ClientOptions {
     restoreOffsets: true,
     memory: true,
     idleSleepMsMax: true,
+    earlyCommitMs: true,
     groupProtocol: true,
     standbyReplicas: true,
     groupInstanceId: true,

@@ -10,6 +10,7 @@
 //
 // A connector that has an owner never gets the worker's login or keystore. Its clients log in as the owner, unless the
 // connector names another cluster or a login of its own.
+
 import {
   adminOptionsFromProperties,
   type ClientOptions,
@@ -19,6 +20,7 @@ import {
   producerOptionsFromProperties,
   settingsFor,
 } from "@blumfeld/client";
+import { gatheringFetches } from "@blumfeld/core/base";
 import type { Config, OwnerLogin } from "../../api/connector.ts";
 import { connectionSettings, isWithin, withoutReplacedStores } from "./worker-connection.ts";
 
@@ -77,7 +79,7 @@ export function deadLetterProducerOptions(client: TaskClient): ProducerOptions {
 export function sinkConsumerOptions(client: TaskClient, groupId: string): ConsumerOptions {
   const defaults = { "group.id": groupId, "auto.offset.reset": "earliest" };
   const options = optionsOf("consumer", client, defaults, consumerOptionsFromProperties);
-  return { groupProtocol: "classic", ...options, autoCommit: false, ...client.extras };
+  return { groupProtocol: "classic", ...options, ...gatheringFetches(options), autoCommit: false, ...client.extras };
 }
 
 export function adminOptions(client: TaskClient): ClientOptions {

@@ -60,8 +60,8 @@ export interface ChangeTaskOptions
   readonly reader: ChangeReader;
   readonly config: Config;
   readonly pollIntervalMs?: number;
-  /** See `QueueLimits`. */
-  readonly lingerMs?: number | undefined;
+  /** How long changes gather, unless the connector's settings say otherwise. */
+  readonly gatherMsMax?: number | undefined;
   /** Replaces each record before the worker gets it. */
   readonly rewrite?: ((record: SourceRecord) => SourceRecord) | undefined;
   readonly isBefore?: SourceTask["isBefore"];
@@ -77,6 +77,14 @@ const pollMsMax = 500;
 /** The memory that the queue's records may take if `max.queue.size.in.bytes` is not set. */
 const queueBytesMax = mebibyte;
 const batchBytesMax = queueBytesMax / 2;
+const usualGatherMs = 200;
+
+/** A user who has said how the worker batches records gets no further pause. */
+function gatherMsOf({ config, gatherMsMax = usualGatherMs }: ChangeTaskOptions): number {
+  const written = Number(config["poll.interval.ms"]?.trim() || Number.POSITIVE_INFINITY);
+  const hasOwnBatching = "transaction.boundary" in config || "producer.override.linger.ms" in config;
+  return Math.min(written, hasOwnBatching ? 0 : gatherMsMax);
+}
 
 export function startChangeTask(options: ChangeTaskOptions): SourceTask {
   return new ChangeTask(options);
@@ -114,7 +122,7 @@ class ChangeTask implements SourceTask {
       recordsMax: number("max.queue.size", 8192),
       batchBytesMax,
       bytesMax: number("max.queue.size.in.bytes", 0) || queueBytesMax,
-      lingerMs: options.lingerMs,
+      gatherMsMax: gatherMsOf(options),
     });
     this.#queue.lastOffset = this.#from;
     this.#repeatedSnapshot.onRun(this.#from);

@@ -1,26 +1,57 @@
 // Tests when a poll waits for further records.
-import type { SourceRecord } from "@blumfeld/connect";
-import { expect, onTestFinished, test, vi } from "vitest";
-import { RecordQueue } from "./record-queue.ts";
 
-test.each([
-  ["has caught up", 15, 1, 1, 15],
-  ["has caught up, without lingerMs", undefined, 1, 1, 0],
-  ["has left records", 15, 3, 0, 0],
-  ["has caught up, if the queue is full again", 15, 1, 4, 0],
-])("the wait after a poll that %s", async (_, lingerMs, countBefore, countAfter, waitMs) => {
+import type { SourceRecord } from "@blumfeld/connect";
+import { systemClock } from "@blumfeld/host/process";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { type ChangeTaskOptions, startChangeTask } from "./change-task.ts";
+import type { RecordQueue } from "./record-queue.ts";
+
+interface Case extends Partial<Pick<ChangeTaskOptions, "config" | "gatherMsMax">> {
+  /** How many polls with one record each come first. */
+  readonly pollCount?: number;
+  /** How many records arrive 5 ms later. */
+  readonly count?: number;
+  readonly bytes?: number;
+}
+
+test.each<[string, number, Case]>([
+  ["a few changes", 5, { pollCount: 3 }],
+  ["a steady stream", 200, {}],
+  ["a steady stream of an outbox", 15, { gatherMsMax: 15 }],
+  ["a stream that fills a poll", 5, { count: 4, config: { "max.batch.size": "4" } }],
+  ["a stream that fills the queue", 5, { count: 4, config: { "max.queue.size": "4" } }],
+  ["a large change", 5, { bytes: 600_000 }],
+  ["a short poll.interval.ms", 50, { config: { "poll.interval.ms": "50" } }],
+  ["a long poll.interval.ms", 200, { config: { "poll.interval.ms": "1000" } }],
+  ["a written transaction.boundary", 5, { config: { "transaction.boundary": "poll" } }],
+  ["a written linger.ms", 5, { config: { "producer.override.linger.ms": "0" } }],
+])("with %s, a poll takes %i ms", async (_, waitMs, { bytes = 1, count = 1, pollCount = 11, ...options }) => {
   vi.useFakeTimers();
-  onTestFinished(() => void vi.useRealTimers());
-  const queue = new RecordQueue({ batchMax: 2, recordsMax: 4, batchBytesMax: 100, bytesMax: 100, lingerMs });
-  const { signal } = new AbortController();
-  const push = (count: number): void => {
-    for (let index = 0; index < count; index++) void queue.push([{} as SourceRecord], 1);
-  };
+  const clock = vi.spyOn(systemClock, "monotonicMs").mockImplementation(() => Date.now());
+  onTestFinished(() => {
+    clock.mockRestore();
+    vi.useRealTimers();
+  });
+  let queue!: RecordQueue;
+  const push = (): void => void queue.push([{ sourceOffset: {} } as SourceRecord], bytes);
+  const task = startChangeTask({
+    reader: {
+      run(run) {
+        queue = run.queue;
+        run.connected();
+        return new Promise(() => {});
+      },
+    },
+    config: {},
+    from: null,
+    signal: new AbortController().signal,
+    ...options,
+  });
   const beganMs = Date.now();
-  push(countBefore);
-  await queue.take(500, signal);
-  push(countAfter);
-  const waited = queue.take(500, signal).then(() => Date.now() - beganMs);
-  await vi.advanceTimersByTimeAsync(100);
-  expect(await waited).toBe(waitMs);
+  for (let polled = 0; polled < pollCount; polled++) await Promise.all([task.poll(), push()]);
+  const polling = Promise.resolve(task.poll()).then(({ length }) => [length, Date.now() - beganMs]);
+  await vi.advanceTimersByTimeAsync(5);
+  for (let pushed = 0; pushed < count; pushed++) push();
+  await vi.advanceTimersByTimeAsync(1000);
+  expect(await polling).toEqual([count, waitMs]);
 });

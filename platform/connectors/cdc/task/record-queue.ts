@@ -1,8 +1,8 @@
 // The queue between the reader, which adds a task's records, and the Connect worker, which polls for them. Its limits bound the memory: while it is full, the
 // reader waits.
 import type { Position, SourceRecord } from "@blumfeld/connect";
-import { sleep } from "@blumfeld/core/base";
-import { systemTimers } from "@blumfeld/host/process";
+import { Gathering } from "@blumfeld/core/base";
+import { systemClock } from "@blumfeld/host/process";
 
 export interface QueueLimits {
   /** `max.batch.size`: how many records a poll returns at most. */
@@ -16,8 +16,8 @@ export interface QueueLimits {
   readonly batchBytesMax: number;
   /** `max.queue.size.in.bytes`: how much memory the records in the queue take at most. A single change may be larger than this. */
   readonly bytesMax: number;
-  /** How long records gather after a poll that has emptied the queue. It pays where each poll costs a transaction. */
-  readonly lingerMs?: number | undefined;
+  /** How long the records of a steady stream gather, unless they fill a poll before. Default 0. */
+  readonly gatherMsMax?: number | undefined;
 }
 
 interface Group {
@@ -47,10 +47,12 @@ export class RecordQueue {
   #room: Promise<void> | null = null;
   #onRecords: (() => void) | null = null;
   #isClosed = false;
-  #lingering: Promise<void> | null = null;
+  readonly #gathering: Gathering;
+  #isGathering = false;
 
   constructor(limits: QueueLimits) {
     this.#limits = limits;
+    this.#gathering = new Gathering(limits.gatherMsMax ?? 0);
   }
 
   get recordCount(): number {
@@ -74,7 +76,7 @@ export class RecordQueue {
       this.#groups.push({ records, bytes });
       this.#recordCount += records.length;
       this.#byteCount += bytes;
-      this.#onRecords?.();
+      if (!this.#isGathering || this.#hasFullPoll) this.#onRecords?.();
     }
     const { bytesMax, recordsMax } = this.#limits;
     if (this.#recordCount < recordsMax && this.#byteCount < bytesMax) return null;
@@ -89,9 +91,12 @@ export class RecordQueue {
    * may exceed these limits. Returns an empty list if no record comes within `waitMs`.
    */
   async take(waitMs: number, signal: AbortSignal): Promise<SourceRecord[]> {
-    if (this.#lingering !== null && this.#room === null) await this.#lingering;
+    const gatheringMs = this.#gathering.endMs - systemClock.monotonicMs();
+    this.#isGathering = gatheringMs > 0 && !this.#hasFullPoll && !signal.aborted;
+    if (this.#isGathering) await this.#wait(Math.ceil(gatheringMs), signal);
+    this.#isGathering = false;
     if (this.#recordCount === 0 && !signal.aborted) await this.#wait(waitMs, signal);
-    const { batchBytesMax, batchMax, bytesMax, lingerMs, recordsMax } = this.#limits;
+    const { batchBytesMax, batchMax, bytesMax, recordsMax } = this.#limits;
     const taken: SourceRecord[] = [];
     let takenBytes = 0;
     while (this.#first < this.#groups.length) {
@@ -103,8 +108,7 @@ export class RecordQueue {
       this.#byteCount -= bytes;
     }
     this.#recordCount -= taken.length;
-    const hasCaughtUp = taken.length > 0 && this.#recordCount === 0 && this.#room === null;
-    this.#lingering = hasCaughtUp && lingerMs !== undefined ? sleep(systemTimers, lingerMs) : null;
+    if (taken.length > 0) this.#gathering.onBatch(systemClock.monotonicMs());
     if (this.#first === this.#groups.length) {
       this.#groups = [];
       this.#first = 0;
@@ -129,6 +133,12 @@ export class RecordQueue {
   /** Ends a waiting call of `take`, for example because the reader has failed. */
   wake(): void {
     this.#onRecords?.();
+  }
+
+  get #hasFullPoll(): boolean {
+    const { batchBytesMax, batchMax, bytesMax, recordsMax } = this.#limits;
+    if (this.#room !== null || this.#recordCount >= Math.min(batchMax, recordsMax)) return true;
+    return this.#byteCount >= Math.min(batchBytesMax, bytesMax);
   }
 
   async #wait(waitMs: number, signal: AbortSignal): Promise<void> {

@@ -1,5 +1,7 @@
 // Makes the Streams application of a query, with the server's settings and memory.
+
 import type { ConsumerInterceptor, PartitionOffset, PositionGap } from "@blumfeld/client";
+import { gatheringFetches } from "@blumfeld/core/base";
 import type { Guarantee } from "@blumfeld/core/freshness";
 import type { User } from "@blumfeld/service";
 import { KafkaStreams, type KafkaStreamsOptions, StreamsMemory, type Topology } from "@blumfeld/streams";
@@ -36,6 +38,8 @@ export interface ApplicationOptions {
 export const closeMsMax = 10_000;
 
 const sessionTimeoutMs = 15_000;
+/** With commits only every 2 seconds, a result would take 4 to pass a repartition topic. */
+const earlyCommitMs = 250;
 
 /**
  * The classic protocol works with every cluster, takes over the groups of ksqlDB, and allows a changed topology. The
@@ -77,7 +81,8 @@ export class Applications {
     const heartbeatIntervalMs = Math.min(5000, Math.floor((tuning.sessionTimeoutMs ?? sessionTimeoutMs) / 3));
     const usualLevel = readsCommitted ? "read_committed" : "read_uncommitted";
     const isolationLevel = isExactlyOnce ? "read_committed" : (tuning.isolationLevel ?? usualLevel);
-    return { ...defaults, heartbeatIntervalMs, ...tuning, isolationLevel };
+    const early = tuning.commitIntervalMs === undefined && { earlyCommitMs };
+    return { ...defaults, ...early, heartbeatIntervalMs, ...tuning, isolationLevel };
   }
 
   /**
@@ -91,17 +96,26 @@ export class Applications {
     const registry = serviceClients.registryOf(user);
     const tuning = this.tuningOf(settings, options.readsCommitted);
     const { clients = {} } = tuning;
+    // A push query never uses transactions: its rows go to the client at once, and an abort could not take them back.
+    const processingGuarantee = options.guarantee?.level === "exactly-once" ? "exactly_once_v2" : "at_least_once";
     // Fetches wait long by default, which keeps idle queries cheap. That is not done if the user has set the wait, or a
     // minimum size of a fetch, with which a long wait would delay records.
     const hasOwnWait = clients.consumer?.fetchWaitMsMax !== undefined || (clients.consumer?.fetchBytesMin ?? 1) > 1;
     const { interceptors } = options;
-    const mainConsumer = { ...(!hasOwnWait && { fetchWaitMsMax }), ...clients.mainConsumer, interceptors };
+    // Streams would take that long wait for a setting of the user, and not gather.
+    const gathers = processingGuarantee === "exactly_once_v2" && tuning.earlyCommitMs !== undefined;
+    const gathering = gathers && gatheringFetches({ ...clients.consumer, ...clients.mainConsumer });
+    const mainConsumer = {
+      ...(!hasOwnWait && { fetchWaitMsMax }),
+      ...gathering,
+      ...clients.mainConsumer,
+      interceptors,
+    };
     return new KafkaStreams(options.topology(report.runWith(registry, options.limits)), {
       ...(await user.clientOptions()),
       ...tuning,
       resultAheadMsMax: options.limits?.aheadMsMax,
-      // A push query never uses transactions: its rows go to the client at once, and an abort could not take them back.
-      processingGuarantee: options.guarantee?.level === "exactly-once" ? "exactly_once_v2" : "at_least_once",
+      processingGuarantee,
       ...(kind === "transient" && { standbyReplicas: undefined }),
       // A store is always restored from committed records only. A rebuild runs with exactly-once, so a query's
       // changelogs may have aborted records even if it no longer uses transactions.

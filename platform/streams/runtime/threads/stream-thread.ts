@@ -1,4 +1,5 @@
 // A thread of an application: a member of the group, and the loop that runs its tasks.
+
 import { fitFailedRecords, KafkaError, retainFailedRecords, type StreamsStatus } from "@blumfeld/client";
 import { type Clock, type Logger, settledOrAborted, sleep, unlessAborted } from "@blumfeld/core/base";
 import { keepMarking } from "@blumfeld/core/freshness";
@@ -28,6 +29,7 @@ import {
   type ThreadListener,
   type ThreadMetadata,
 } from "./application-thread.ts";
+import { CommitTimes } from "./commit-times.ts";
 import { configureGroup } from "./thread-group.ts";
 import { type ThreadParts, type ThreadPlace, threadParts } from "./thread-parts.ts";
 import { ThreadProofs } from "./thread-proofs.ts";
@@ -63,9 +65,7 @@ export class StreamThread implements ApplicationThread {
   #proofs: ThreadProofs | null = null;
   #isPaused = false;
   #rest = new AbortController();
-  #nextCommitMs = 0;
-  /** Whether records were processed since the last commit. */
-  #hasUncommitted = false;
+  readonly #commitTimes: CommitTimes;
   /** Resolves when the thread has stopped and everything is closed. Null before the start. */
   #running: Promise<void> | null = null;
   /** The time since when errors have kept the tasks from committing anything. Null: the last commit succeeded. */
@@ -87,6 +87,7 @@ export class StreamThread implements ApplicationThread {
     this.#parts.missingTopics.onStuck = () => {
       if (this.#stop.signal.aborted) this.#parts.commits.abandon();
     };
+    this.#commitTimes = new CommitTimes(this.#clock, options.earlyCommitMs);
     this.#meter = new ThreadMeter(this.#clock);
     this.#stop.signal.addEventListener("abort", () => this.#rest.abort(woken));
   }
@@ -311,9 +312,8 @@ export class StreamThread implements ApplicationThread {
     const { signal } = this.#stop;
     const { commits, globalTables, options, processedRecords, retention, running, tasks } = this.#parts;
     const { repartitionPurgeIntervalMs } = options;
-    const commitIntervalMs = commits.intervalMs;
     const meter = this.#meter;
-    this.#nextCommitMs = this.#clock.monotonicMs() + commitIntervalMs;
+    this.#commitTimes.start(commits.intervalMs);
     let nextPurgeMs = this.#clock.monotonicMs() + repartitionPurgeIntervalMs;
     let hasMore = false;
     while (!signal.aborted) {
@@ -326,7 +326,7 @@ export class StreamThread implements ApplicationThread {
         else hasMore = await this.#processTurn(hasMore);
         await commits.output.room();
         this.#givenUp.signal.throwIfAborted();
-        if (this.#clock.monotonicMs() < this.#nextCommitMs && !running.needsCommit) continue;
+        if (!this.#commitTimes.isDue(running)) continue;
         // The thread no longer counts as failing if it has committed something, or if no records are left to process.
         const commitMs = meter.now();
         const hasCommitted = await running.commit();
@@ -337,9 +337,8 @@ export class StreamThread implements ApplicationThread {
           this.#failingSinceMs = null;
           this.#outage = null;
         }
+        this.#commitTimes.onCommitted(meter.now() - commitMs);
         const now = this.#clock.monotonicMs();
-        this.#nextCommitMs = now + commitIntervalMs;
-        this.#hasUncommitted = false;
         if (now < nextPurgeMs) continue;
         processedRecords.delete();
         nextPurgeMs = now + repartitionPurgeIntervalMs;
@@ -370,7 +369,7 @@ export class StreamThread implements ApplicationThread {
     const processMs = meter.now();
     const before = running.processedCount;
     const isReady = running.process();
-    this.#hasUncommitted ||= running.processedCount > before;
+    this.#commitTimes.hasUncommitted ||= running.processedCount > before;
     meter.processed(processMs, running.processedCount - before);
     if (meter.now() - processMs < slowTurnMs) return isReady || (running.isHeld && running.oneEnded(waitingPollMs));
     // A heartbeat needs several rounds of the event loop, and each further turn would delay one of them.
@@ -399,8 +398,7 @@ export class StreamThread implements ApplicationThread {
     const hasCopies = group.tasks.standby.length + group.tasks.warmup.length > 0;
     const longestMs = hasCopies ? Math.min(options.idleSleepMsMax, copiesRestMs) : options.idleSleepMsMax;
     const untilTimerMs = this.#isPaused ? Number.POSITIVE_INFINITY : running.restsUntilMs - this.#clock.wallMs();
-    const untilCommitMs = this.#hasUncommitted ? this.#nextCommitMs - this.#clock.monotonicMs() : untilTimerMs;
-    return Math.max(pollMs, Math.min(longestMs, untilTimerMs, untilCommitMs));
+    return this.#commitTimes.limit(Math.min(longestMs, untilTimerMs), pollMs);
   }
 
   /** Reads the global tables again. The tasks use their stores, so they are committed, and opened again afterwards. */

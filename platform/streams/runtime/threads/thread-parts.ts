@@ -11,7 +11,7 @@ import { RecordCache } from "../../stores/record-cache.ts";
 import { type SentRecord, UnwrittenRecords } from "../../task/unwritten-records.ts";
 import type { Topology } from "../../topology/topology.ts";
 import { alert } from "../alerts.ts";
-import { consumerSettings } from "../client-settings.ts";
+import { consumerSettings, inputGathering } from "../client-settings.ts";
 import { AtLeastOnce, type Commits, type CommitsOptions, ExactlyOnce } from "../commits.ts";
 import { DefaultCommits } from "../default-guarantee.ts";
 import { GlobalTables } from "../global-tables.ts";
@@ -129,7 +129,8 @@ export function threadParts(topology: Topology, streams: KafkaStreamsOptions, pl
     kind: Parameters<typeof consumerSettings>[1],
     listeners: Pick<ConsumerOptions, "onCopy" | "onGap"> = {},
   ) => {
-    const own = { pollRecordsMax: 1000, partitionBytesMax, ...consumerSettings(streams, kind) };
+    const gathering = kind === "mainConsumer" ? inputGathering(streams) : {};
+    const own = { pollRecordsMax: 1000, partitionBytesMax, ...gathering, ...consumerSettings(streams, kind) };
     // The consumer keeps only one fetch response per partition in advance, and not two, because bytes that wait long are freed late.
     own.partitionBufferBytes ??= own.partitionBytesMax;
     // `LostInput` moves the consumer of the inputs, so that no record is skipped unnoticed.
