@@ -5,6 +5,7 @@
 import {
   headerCountAt,
   headersAt,
+  lastHeaderAt,
   type RecordBatchView,
   RecordCursor,
   type RecordHeader,
@@ -136,7 +137,7 @@ export class Message {
 
   /** The value of the last header with this name, like Kafka's `lastHeader`; undefined if there is none. */
   header(name: string): Buffer | null | undefined {
-    return this.headers.findLast(({ key }) => key === name)?.value;
+    return lastHeaderAt(this.#origin.buffer, this.#headersAt, name);
   }
 
   /** For logs: the message's topic, partition, offset and sizes, never its content. */

@@ -50,6 +50,25 @@ export function headersAt(buffer: Buffer, position: number): readonly RecordHead
   return headersFrom(buffer, varintEnd(buffer, position), varintAt(buffer, position));
 }
 
+/** The value of the last header with this name, or undefined. It decodes no other header. See `headersAt`. */
+export function lastHeaderAt(buffer: Buffer, position: number, name: string): Buffer | null | undefined {
+  const count = varintAt(buffer, position);
+  if (count === 0) return undefined;
+  const nameLength = Buffer.byteLength(name);
+  let found: Buffer | null | undefined;
+  let at = varintEnd(buffer, position);
+  for (let index = 0; index < count; index++) {
+    const keyStart = varintEnd(buffer, at);
+    const keyEnd = keyStart + varintAt(buffer, at);
+    const valueLength = varintAt(buffer, keyEnd);
+    const valueStart = varintEnd(buffer, keyEnd);
+    at = valueStart + Math.max(valueLength, 0);
+    if (keyEnd - keyStart === nameLength && keyText(buffer, keyStart, keyEnd) === name)
+      found = valueLength < 0 ? null : buffer.subarray(valueStart, at);
+  }
+  return found;
+}
+
 /** Reads `count` headers. All records without headers share one empty array. */
 function headersFrom(buffer: Buffer, position: number, count: number): readonly RecordHeader[] {
   return count === 0 ? noHeaders : readHeaders(buffer, position, count, keyText);

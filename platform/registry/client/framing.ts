@@ -3,7 +3,8 @@
 import type { SerdeContext } from "@blumfeld/client";
 import { hyphenated } from "@blumfeld/core/base";
 
-export const headerName = (part: SerdeContext["part"]): string => `__${part}_schema_id`;
+export const headerName = (part: SerdeContext["part"]): string =>
+  part === "key" ? "__key_schema_id" : "__value_schema_id";
 
 /** How a message identifies its schema: by the schema's id (a number) or its GUID (a string). */
 export type SchemaKey = number | string;

@@ -1,5 +1,6 @@
 // Work that waits for a registry only if it has to, and the cache of its results. With a mock registry, or with schemas
 // that are known already, such work ends within the call that begins it.
+import type { SerdeContext } from "@blumfeld/client";
 import { RecentMap } from "@blumfeld/core/base";
 
 /** Like an asynchronous function, with `yield* wait(…)` in the place of `await`. */
@@ -65,5 +66,17 @@ export class Prepared<Item> {
 
   *#keep(key: string, work: Work<Item>): Work<void> {
     this.#items.set(key, yield* work);
+  }
+}
+
+/** Makes the keys of such a cache. Most records get the key of the one before, which saves building and hashing a string. */
+export class PreparedKeys {
+  #last = { schema: "" as number | string, part: "", topic: "", key: "" };
+
+  of({ part, topic }: SerdeContext, schema: number | string = ""): string {
+    const last = this.#last;
+    if (last.schema !== schema || last.part !== part || last.topic !== topic)
+      this.#last = { schema, part, topic, key: `${schema} ${part} ${topic}` };
+    return this.#last.key;
   }
 }

@@ -3,7 +3,7 @@ import type { MessageHeaders, Serde, SerdeContext } from "@blumfeld/client";
 import type { Schema, SchemaFormat, SchemaReference } from "@blumfeld/schemas";
 import { type Framed, headerName, readFrame, type SchemaKey } from "../client/framing.ts";
 import type { RecordRules, RegistryClient, RegistryConnection } from "../client/index.ts";
-import { Prepared, type Work } from "./prepared.ts";
+import { Prepared, PreparedKeys, type Work } from "./prepared.ts";
 import { SchemaSource } from "./schema-source.ts";
 import { SchemaWriters, subjectName } from "./schema-writers.ts";
 
@@ -62,6 +62,7 @@ export function schemaSerde<Value>(name: string, options: SchemaSerdeOptions, ru
   const schemas = new SchemaSource(options, rules.format);
   const writers = new SchemaWriters(options, rules, schemas);
   const readers = new Prepared<Reader<Value>>(schemas.isMock);
+  const readerKeys = new PreparedKeys();
 
   function* makeReader(key: SchemaKey, context: SerdeContext): Work<Reader<Value>> {
     const known = yield* schemas.byKey(key, `${context.topic}-${context.part}`);
@@ -81,7 +82,7 @@ export function schemaSerde<Value>(name: string, options: SchemaSerdeOptions, ru
 
   /** Returns the function that reads a message, or what has to come first. */
   function findReader({ key: schemaKey }: Framed, context: SerdeContext): Reader<Value> | Promise<void> {
-    const key = `${schemaKey} ${context.part} ${context.topic}`;
+    const key = readerKeys.of(context, schemaKey);
     return readers.find(key) ?? readers.prepare(key, () => makeReader(schemaKey, context)) ?? readers.find(key)!;
   }
 

@@ -5,7 +5,7 @@ import { notesOfValues } from "@blumfeld/core/base";
 import type { Schema } from "@blumfeld/schemas";
 import { headerName, headerValue, payloadPrefix } from "../client/framing.ts";
 import { type RegisteredSchema, RegistryCallError } from "../client/index.ts";
-import { Prepared, type Work } from "./prepared.ts";
+import { Prepared, PreparedKeys, type Work } from "./prepared.ts";
 import type { FormatRules, SchemaSerdeOptions } from "./schema-serde.ts";
 import type { KnownSchema, SchemaSource } from "./schema-source.ts";
 
@@ -34,6 +34,7 @@ export class SchemaWriters<Value> {
   /** Whether a value may be written with the schema with which it was read. */
   readonly #writesAsRead: boolean;
   /** By topic. Null: the subject does not exist, so each value is written with the schema with which it was read. */
+  readonly #keys = new PreparedKeys();
   readonly #ofSubjects: Prepared<Writer<Value> | null>;
   readonly #ofValues: Prepared<Writer<Value>>;
   /** A string or a number cannot carry a schema, so the last one that was read for each type stands in. */
@@ -63,7 +64,7 @@ export class SchemaWriters<Value> {
 
   /** Returns the writer for a value, or what has to come first. For null, which stands for any value, it may return null. */
   find(value: Value, context: SerdeContext): Writer<Value> | Promise<void> | null {
-    const key = `${context.part} ${context.topic}`;
+    const key = this.#keys.of(context);
     const known = this.#schemaOf(value);
     const needsSubject = known === undefined && value !== null;
     let newest = this.#ofSubjects.find(key);

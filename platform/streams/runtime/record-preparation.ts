@@ -73,8 +73,7 @@ export class RecordPreparation {
   }
 
   #take(message: Message, ready: Message[]): void {
-    const place = placeOf(message);
-    const held = this.#held.get(place);
+    const held = this.#held.size === 0 ? undefined : this.#held.get(placeOf(message));
     if (held !== undefined) {
       held.push(message);
       return;
@@ -84,6 +83,7 @@ export class RecordPreparation {
       ready.push(message);
       return;
     }
+    const place = placeOf(message);
     const waiting = [message];
     this.#held.set(place, waiting);
     this.#fetching.add(place);
@@ -105,10 +105,12 @@ export class RecordPreparation {
     if (fetchFailures.has(message)) return null;
     const parts = this.#partsOf(message.topic);
     try {
-      const missing = parts.flatMap(({ context, serde }) => {
+      const missing: Promise<unknown>[] = [];
+      for (const { context, serde } of parts) {
         const bytes = message[context.part];
-        return bytes === null ? [] : (serde.prepareRead!(bytes, context, message) ?? []);
-      });
+        const fetching = bytes && serde.prepareRead!(bytes, context, message);
+        if (fetching) missing.push(fetching);
+      }
       return missing.length === 0 ? null : Promise.all(missing);
     } catch {
       // The record has no valid schema id. The task notices this when it reads the record.

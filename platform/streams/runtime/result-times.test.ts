@@ -1,7 +1,7 @@
 import { originalTimestampHeader } from "@blumfeld/client";
 import { TimestampLimits } from "@blumfeld/core/model";
 import { expect, test } from "vitest";
-import { carriedTimeOf } from "../task/carried-time.ts";
+import { carriedTimeReader } from "../task/carried-time.ts";
 import { TaskOutput } from "./task-output.ts";
 import type { TaskRecord } from "./task-record.ts";
 
@@ -36,7 +36,11 @@ test("after the clock has stepped back, results and changes get a time that thei
 
 test("only the reader of the repartition topic gets the record's own time back", async () => {
   const records = await written(899);
-  expect([...records, { ...records[2]!, topic: "later" }].map(carriedTimeOf)).toEqual([899, 899, 9000, 899]);
+  const times = [...records, { ...records[2]!, topic: "later" }].map(({ headers, timestamp, topic }) => {
+    const header = (name: string) => headers.findLast(({ key }) => key === name)?.value;
+    return carriedTimeReader(topic)({ header, headers, timestamp });
+  });
+  expect(times).toEqual([899, 899, 9000, 899]);
 });
 
 test("the program's handler still decides about the records of its output topics", async () => {

@@ -5,7 +5,7 @@ import { refusePromise } from "../calls/promises.ts";
 import { decodeChange } from "../codecs/index.ts";
 import type { Headers, Operator } from "../operators/index.ts";
 import type { SourceDefinition } from "../topology/definition.ts";
-import { carriedTimeOf } from "./carried-time.ts";
+import { carriedTimeReader } from "./carried-time.ts";
 
 /** A record as it was fetched. The messages of a consumer are such records. */
 export interface InputRecord extends MessageHeaders {
@@ -57,6 +57,7 @@ export class InputQueue {
   readonly #keyContext: SerdeContext;
   readonly #valueContext: SerdeContext;
   readonly #host: QueueHost;
+  readonly #ownTimeOf: (record: InputRecord) => number;
   readonly #isFuture: ((time: number) => boolean) | null;
   /** Whether the keys are plain text, and whether the values are. Text can be read without the serde, which is faster. */
   readonly #hasTextKeys: boolean;
@@ -76,6 +77,7 @@ export class InputQueue {
     this.#valueContext = { topic, part: "value" };
     this.source = source;
     this.#host = host;
+    this.#ownTimeOf = carriedTimeReader(topic);
     this.#hasTextKeys = source.key.deserialize === readText;
     this.#hasTextValues = source.value.deserialize === readText && source.definition.content === "records";
   }
@@ -170,7 +172,7 @@ export class InputQueue {
 
   #timeOf(record: InputRecord): number {
     const { timestampExtractor } = this.source.definition;
-    if (timestampExtractor === null) return carriedTimeOf(record);
+    if (timestampExtractor === null) return this.#ownTimeOf(record);
     const { headers, offset, partition, timestamp, topic } = record;
     const consumed = { topic, partition, offset, timestamp, headers, key: this.key, value: this.value };
     const time = timestampExtractor(consumed, this.partitionTime);
