@@ -40,6 +40,7 @@ export class QueryFreshness {
   readonly #stop = new AbortController();
   /** Counts the rows that a query skips because an expression fails. To Streams, these look filtered. */
   readonly #skips = new WeakMap<QueryRunner, Evidence>();
+  readonly #guarantees = new WeakMap<QueryRunner["query"], LocalStep["guarantee"]>();
   readonly #dropNotices = new WeakMap<QueryRunner, DropNotice>();
 
   constructor(parts: ServerParts, queries: PersistentQueries, history: History, peers: Peers) {
@@ -118,7 +119,7 @@ export class QueryFreshness {
   }
 
   async #stepOf(runner: QueryRunner): Promise<LocalStep> {
-    const { applications, functions, notices } = this.#parts;
+    const { notices } = this.#parts;
     const { folder, query, running, state } = runner;
     const { stageCount = 1, threads = [] } = (await running?.application.evidence(this.#ends.versionOf)) ?? {};
     const rebuild = this.#history.catalog.rebuilds.get(query.id);
@@ -136,8 +137,17 @@ export class QueryFreshness {
       stageCount,
       obstacle: obstacleOf({ state, isRebuilding, hasThreads: threads.length > 0 }),
       losses: lossesOf(notices.of(folder), []),
-      guarantee: applications.guaranteeOf(query, environmentOf(query, functions).settings),
+      guarantee: this.#guaranteeOf(query),
     };
+  }
+
+  /** Parsing the settings every few seconds would be most of what an idle query costs. */
+  #guaranteeOf(query: QueryRunner["query"]): LocalStep["guarantee"] {
+    const { applications, functions } = this.#parts;
+    const guarantee =
+      this.#guarantees.get(query) ?? applications.guaranteeOf(query, environmentOf(query, functions).settings);
+    this.#guarantees.set(query, guarantee);
+    return guarantee;
   }
 
   #skippedInRow(runner: QueryRunner, threads: readonly ThreadEvidence[]): number {

@@ -46,6 +46,8 @@ export interface Commits {
 }
 
 const lingerMs = 5;
+/** If commits come at least this often, a few results wait for the next one, so that a transaction has one request. */
+const holdMsMax = 250;
 /** How long a transaction may stay open beyond the commit interval before the coordinator aborts it, unless the program sets `transactionTimeoutMs`. */
 const transactionMarginMs = 10_000;
 /** The longest timeout to which slow processing can raise that of a transaction. */
@@ -65,6 +67,7 @@ export interface CommitsOptions {
   readonly onFirstRecord: TaskOutput["onFirstRecord"];
   /** The program's `commitIntervalMs`. */
   readonly intervalMs: number | undefined;
+  readonly earlyCommitMs?: number | undefined;
   readonly clock: Clock;
 }
 
@@ -165,12 +168,14 @@ export class ExactlyOnce implements Commits {
   /** The timeout of the next producer's transactions, unless the program has set one. */
   #timeoutMs: number;
   #beganMs = 0;
+  readonly #holdsResults: boolean;
 
   constructor(options: CommitsOptions, transactionalId: string) {
     const { client, copies, group, missingTopics, onNoPartition, times } = options;
     this.intervalMs = options.intervalMs ?? exactlyOnceIntervalMs;
     this.#timeoutMs = this.intervalMs + transactionMarginMs;
     this.#clock = options.clock;
+    this.#holdsResults = client.lingerMs === undefined && (options.earlyCommitMs ?? this.intervalMs) <= holdMsMax;
     this.#group = group;
     this.#newProducer = () =>
       new Producer({
@@ -212,7 +217,7 @@ export class ExactlyOnce implements Commits {
   }
 
   send(): void {
-    this.output.flush();
+    if (!this.#holdsResults || !this.output.hasFewRecords) this.output.flush();
   }
 
   async commit(offsets: readonly CommittedOffset[], saveOnlyCopies: () => Promise<void>): Promise<void> {
@@ -223,11 +228,14 @@ export class ExactlyOnce implements Commits {
     // Slow functions of the program would let each attempt time out. If this one fails, the next gets more time.
     const processingMs = this.#clock.monotonicMs() - this.#beganMs;
     this.#timeoutMs = Math.max(this.#timeoutMs, Math.min(Math.ceil(3 * processingMs), transactionTimeoutMsMax));
-    if (offsets.length > 0) await this.#group.withSteadyEpoch((group) => transaction.sendOffsets(offsets, group));
     const copies = this.copies.recordsOf(offsets, { isExactlyOnce: true });
+    // The producer is flushed, so that the commit does not wait for the records to linger.
+    const copied = Promise.all([copies.length > 0 && this.#send(copies), this.#producer.flush()]);
+    // A refused result fails the copies too, and its own error says more.
+    copied.catch(() => {});
     await this.output.written();
-    // The producer is flushed, so that the commit does not wait for the copies to linger.
-    if (copies.length > 0) await Promise.all([this.#send(copies), this.#producer.flush()]);
+    await copied;
+    if (offsets.length > 0) await this.#group.withSteadyEpoch((group) => transaction.sendOffsets(offsets, group));
     await transaction.commit();
     this.#transaction = null;
     await saveOnlyCopies();

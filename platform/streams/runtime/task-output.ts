@@ -41,6 +41,7 @@ export const taskPartitioner: Partitioner = (record, partitionCount) => {
 const unwrittenBytesMax = 4 * mebibyte;
 /** Roughly how many bytes of memory a record takes in addition to its key and value. */
 const recordOverheadBytes = 200;
+const fewBytesMax = mebibyte / 8;
 /** If the tasks write more records than this between two flushes, the records are kept as `WaitingRecords`, in lists of this length. */
 const listRecordsMax = 4096;
 /** Such a list is given to the producer only when the cluster has acknowledged the list that is this many places before it. */
@@ -114,6 +115,10 @@ export class TaskOutput {
 
   get isEmpty(): boolean {
     return this.#records.length === 0 && this.#fullLists.length === 0 && this.#sending.length === 0;
+  }
+
+  get hasFewRecords(): boolean {
+    return this.#fullLists.length === 0 && this.#collectedBytes < fewBytesMax;
   }
 
   /** Gives the collected records to the producer. */

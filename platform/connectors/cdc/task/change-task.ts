@@ -77,7 +77,8 @@ const pollMsMax = 500;
 /** The memory that the queue's records may take if `max.queue.size.in.bytes` is not set. */
 const queueBytesMax = mebibyte;
 const batchBytesMax = queueBytesMax / 2;
-const usualGatherMs = 200;
+/** The default of Debezium's `poll.interval.ms`. */
+const usualGatherMs = 500;
 
 /** A user who has said how the worker batches records gets no further pause. */
 function gatherMsOf({ config, gatherMsMax = usualGatherMs }: ChangeTaskOptions): number {

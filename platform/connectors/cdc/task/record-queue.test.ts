@@ -16,13 +16,13 @@ interface Case extends Partial<Pick<ChangeTaskOptions, "config" | "gatherMsMax">
 
 test.each<[string, number, Case]>([
   ["a few changes", 5, { pollCount: 3 }],
-  ["a steady stream", 200, {}],
+  ["a steady stream", 500, {}],
   ["a steady stream of an outbox", 15, { gatherMsMax: 15 }],
   ["a stream that fills a poll", 5, { count: 4, config: { "max.batch.size": "4" } }],
   ["a stream that fills the queue", 5, { count: 4, config: { "max.queue.size": "4" } }],
   ["a large change", 5, { bytes: 600_000 }],
   ["a short poll.interval.ms", 50, { config: { "poll.interval.ms": "50" } }],
-  ["a long poll.interval.ms", 200, { config: { "poll.interval.ms": "1000" } }],
+  ["a long poll.interval.ms", 500, { config: { "poll.interval.ms": "1000" } }],
   ["a written transaction.boundary", 5, { config: { "transaction.boundary": "poll" } }],
   ["a written linger.ms", 5, { config: { "producer.override.linger.ms": "0" } }],
 ])("with %s, a poll takes %i ms", async (_, waitMs, { bytes = 1, count = 1, pollCount = 11, ...options }) => {

@@ -161,6 +161,7 @@ export function threadParts(topology: Topology, streams: KafkaStreamsOptions, pl
     onNoPartition,
     onFirstRecord: (topic) => void tables.onFirstRecord(topic),
     intervalMs: streams.commitIntervalMs,
+    earlyCommitMs: streams.earlyCommitMs,
     clock,
     times: resultTimesOf(streams, repartitionTopics, { admin, clock, logger }),
   };
