@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { Gathering, gatheringFetches } from "./gathering.ts";
+import { fetchGatherMs, Gathering } from "./gathering.ts";
 
 /** Returns how long each record waits, if all that wait go in one batch. */
 function waitsOf(gathering: Gathering, arrivalsMs: readonly number[]): number[] {
@@ -37,7 +37,7 @@ test("batches that could not wait do not lengthen the next pause", () => {
   expect(gathering.endMs).toBe(499 + 100);
 });
 
-test("fetches gather unless the user has said how they wait", () => {
-  const options = [{}, { fetchBytesMin: 1 }, { fetchWaitMsMax: 500 }];
-  expect(options.map(gatheringFetches)).toEqual([{ gatherMsMax: 100 }, {}, {}]);
+test("fetches gather no longer than the user lets them wait", () => {
+  const options = [{}, { fetchBytesMin: 1 }, { fetchWaitMsMax: 20 }, { fetchWaitMsMax: 500 }];
+  expect(options.map(fetchGatherMs)).toEqual([100, 0, 20, 100]);
 });

@@ -35,10 +35,7 @@ export class Gathering {
   }
 }
 
-/** The consumer's option by which a service gathers its input, unless the user has said how fetches wait. */
-export function gatheringFetches(written: { readonly fetchBytesMin?: number; readonly fetchWaitMsMax?: number }): {
-  readonly gatherMsMax?: number;
-} {
-  const isWritten = written.fetchBytesMin !== undefined || written.fetchWaitMsMax !== undefined;
-  return isWritten ? {} : { gatherMsMax: fetchPauseMs };
+/** The consumer's option `gatherMsMax` for a service's input, given what the user has written about fetches. */
+export function fetchGatherMs(written: { readonly fetchBytesMin?: number; readonly fetchWaitMsMax?: number }): number {
+  return written.fetchBytesMin === undefined ? Math.min(fetchPauseMs, written.fetchWaitMsMax ?? fetchPauseMs) : 0;
 }

@@ -1,7 +1,5 @@
 // Options of single clients of an application. In Kafka Streams they are settings with prefixes, such as `restore.consumer.`.
-
 import type { ClientOptions, ConsumerOptions, ProducerOptions } from "@blumfeld/client";
-import { gatheringFetches } from "@blumfeld/core/base";
 
 /** What a program can set for a consumer of the application. The application decides the rest, such as the group. */
 export type StreamsConsumerOptions = Partial<ClientOptions> &
@@ -11,7 +9,6 @@ export type StreamsConsumerOptions = Partial<ClientOptions> &
     | "fetchBytesMax"
     | "fetchBytesMin"
     | "fetchWaitMsMax"
-    | "gatherMsMax"
     | "interceptors"
     | "isolationLevel"
     | "partitionBufferBytes"
@@ -57,24 +54,12 @@ export interface StreamsClients {
 }
 
 /** The options of an application that bear on all its consumers. */
-interface SharedSettings extends Pick<ConsumerOptions, "isolationLevel" | "ports" | "rack"> {
-  readonly commitIntervalMs?: number;
+interface SharedSettings extends Pick<ConsumerOptions, "isolationLevel" | "rack"> {
   readonly clients?: StreamsClients;
   readonly processingGuarantee?: string;
 }
 
 type ConsumerKind = "mainConsumer" | "restoreConsumer" | "globalConsumer";
-
-/**
- * How the consumer of the inputs gathers records. It does not in a program that has chosen at least once or short
- * commits to get its results early, nor in one whose own timers may stand still, as in a test.
- */
-export function inputGathering(streams: SharedSettings): Pick<ConsumerOptions, "gatherMsMax"> {
-  const { commitIntervalMs = Number.POSITIVE_INFINITY, ports, processingGuarantee } = streams;
-  if (processingGuarantee === "at_least_once" || ports?.timers !== undefined) return {};
-  const { gatherMsMax = 0 } = gatheringFetches(consumerSettings(streams, "mainConsumer"));
-  return gatherMsMax <= commitIntervalMs ? { gatherMsMax } : {};
-}
 
 /** The program's options for one of the application's consumers. */
 export function consumerSettings(streams: SharedSettings, kind: ConsumerKind): StreamsConsumerOptions {

@@ -20,7 +20,7 @@ import {
   producerOptionsFromProperties,
   settingsFor,
 } from "@blumfeld/client";
-import { gatheringFetches } from "@blumfeld/core/base";
+import { fetchGatherMs } from "@blumfeld/core/base";
 import type { Config, OwnerLogin } from "../../api/connector.ts";
 import { connectionSettings, isWithin, withoutReplacedStores } from "./worker-connection.ts";
 
@@ -79,7 +79,13 @@ export function deadLetterProducerOptions(client: TaskClient): ProducerOptions {
 export function sinkConsumerOptions(client: TaskClient, groupId: string): ConsumerOptions {
   const defaults = { "group.id": groupId, "auto.offset.reset": "earliest" };
   const options = optionsOf("consumer", client, defaults, consumerOptionsFromProperties);
-  return { groupProtocol: "classic", ...options, ...gatheringFetches(options), autoCommit: false, ...client.extras };
+  return {
+    groupProtocol: "classic",
+    ...options,
+    gatherMsMax: fetchGatherMs(options),
+    autoCommit: false,
+    ...client.extras,
+  };
 }
 
 export function adminOptions(client: TaskClient): ClientOptions {

@@ -60,8 +60,9 @@ export class SourceTaskRun {
           await this.#commit(stored);
           await control.resumed();
         }
+        const beganMs = control.clock.monotonicMs();
         const polled = stored === null ? await this.#pollOnce() : undefined;
-        if (!this.#gathers(polled ?? [])) await this.#commit(await delivery.afterPoll());
+        if (!this.#gathers(polled ?? [], beganMs)) await this.#commit(await delivery.afterPoll());
         this.#proofs.onWritten(delivery.writtenBatchCount);
         await nextTurn(control.timers);
       }
@@ -74,11 +75,13 @@ export class SourceTaskRun {
   }
 
   /** Whether the transaction with these records stays open for the next poll. */
-  #gathers(polled: readonly SourceRecord[]): boolean {
+  #gathers(polled: readonly SourceRecord[], beganMs: number): boolean {
     const { control, gathersBacklog } = this.#parts;
     const nowMs = control.clock.monotonicMs();
     const endMs = this.#gatheringEndMs ?? nowMs + gatheringMsMax;
-    const isBacklog = gathersBacklog === true && polled.length >= backlogRecordsMin;
+    // After a slow poll, such as one that has gathered a steady stream, the next would come too late.
+    const isQuick = nowMs - beganMs < gatheringMsMax;
+    const isBacklog = gathersBacklog === true && isQuick && polled.length >= backlogRecordsMin;
     const gathers = isBacklog && nowMs < endMs && !polled.some(({ isMilestone }) => isMilestone);
     this.#gatheringEndMs = gathers ? endMs : null;
     return gathers;

@@ -35,6 +35,7 @@ async function opened(options: Partial<ResyncsOptions> = {}, known = knownOf(1))
       queued.push(...records);
       return null;
     },
+    wake: () => {},
   };
   let losses: Loss[] = [];
   const notices = {

@@ -33,6 +33,7 @@ export class StateMarks {
     const mark = positionRecord({ partition }, this.#queue.lastOffset ?? noOffset);
     this.#marks.set(mark, { fields, onStored });
     this.#queue.push([mark], 0);
+    if (onStored !== null) this.#queue.wake();
   }
 
   /** Returns the records of a poll as the worker gets them: marks are applied, and the last record has the state. */

@@ -3,6 +3,7 @@
 import type { SourceRecord } from "@blumfeld/connect";
 import { systemClock } from "@blumfeld/host/process";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { StateMarks } from "../resync/state-marks.ts";
 import { type ChangeTaskOptions, startChangeTask } from "./change-task.ts";
 import type { RecordQueue } from "./record-queue.ts";
 
@@ -12,6 +13,8 @@ interface Case extends Partial<Pick<ChangeTaskOptions, "config" | "gatherMsMax">
   /** How many records arrive 5 ms later. */
   readonly count?: number;
   readonly bytes?: number;
+  /** What happens after they have arrived. */
+  readonly after?: (queue: RecordQueue) => void;
 }
 
 test.each<[string, number, Case]>([
@@ -21,11 +24,14 @@ test.each<[string, number, Case]>([
   ["a stream that fills a poll", 5, { count: 4, config: { "max.batch.size": "4" } }],
   ["a stream that fills the queue", 5, { count: 4, config: { "max.queue.size": "4" } }],
   ["a large change", 5, { bytes: 600_000 }],
+  ["a state that a resync waits for", 5, { after: (queue) => new StateMarks(queue, {}).add({}, {}, () => {}) }],
+  ["the end of a snapshot", 5, { after: (queue) => queue.push([{ isMilestone: true } as SourceRecord], 0) }],
+  ["the end of the reader", 5, { count: 0, after: (queue) => queue.wake() }],
   ["a short poll.interval.ms", 50, { config: { "poll.interval.ms": "50" } }],
   ["a long poll.interval.ms", 500, { config: { "poll.interval.ms": "1000" } }],
   ["a written transaction.boundary", 5, { config: { "transaction.boundary": "poll" } }],
   ["a written linger.ms", 5, { config: { "producer.override.linger.ms": "0" } }],
-])("with %s, a poll takes %i ms", async (_, waitMs, { bytes = 1, count = 1, pollCount = 11, ...options }) => {
+])("with %s, a poll takes %i ms", async (_, waitMs, { after, bytes = 1, count = 1, pollCount = 11, ...options }) => {
   vi.useFakeTimers();
   const clock = vi.spyOn(systemClock, "monotonicMs").mockImplementation(() => Date.now());
   onTestFinished(() => {
@@ -49,9 +55,10 @@ test.each<[string, number, Case]>([
   });
   const beganMs = Date.now();
   for (let polled = 0; polled < pollCount; polled++) await Promise.all([task.poll(), push()]);
-  const polling = Promise.resolve(task.poll()).then(({ length }) => [length, Date.now() - beganMs]);
+  const polling = Promise.resolve(task.poll()).then(() => [queue.recordCount, Date.now() - beganMs]);
   await vi.advanceTimersByTimeAsync(5);
   for (let pushed = 0; pushed < count; pushed++) push();
+  after?.(queue);
   await vi.advanceTimersByTimeAsync(1000);
-  expect(await polling).toEqual([count, waitMs]);
+  expect(await polling).toEqual([0, waitMs]);
 });

@@ -49,6 +49,8 @@ export class RecordQueue {
   #isClosed = false;
   readonly #gathering: Gathering;
   #isGathering = false;
+  /** Whether polls must not wait until the queue has been emptied. */
+  #isUrgent = false;
 
   constructor(limits: QueueLimits) {
     this.#limits = limits;
@@ -76,7 +78,8 @@ export class RecordQueue {
       this.#groups.push({ records, bytes });
       this.#recordCount += records.length;
       this.#byteCount += bytes;
-      if (!this.#isGathering || this.#hasFullPoll) this.#onRecords?.();
+      this.#isUrgent ||= records.at(-1)!.isMilestone === true;
+      if (!this.#isGathering || this.#isPollDue) this.#onRecords?.();
     }
     const { bytesMax, recordsMax } = this.#limits;
     if (this.#recordCount < recordsMax && this.#byteCount < bytesMax) return null;
@@ -92,10 +95,10 @@ export class RecordQueue {
    */
   async take(waitMs: number, signal: AbortSignal): Promise<SourceRecord[]> {
     const gatheringMs = this.#gathering.endMs - systemClock.monotonicMs();
-    this.#isGathering = gatheringMs > 0 && !this.#hasFullPoll && !signal.aborted;
+    this.#isGathering = gatheringMs > 0 && !this.#isPollDue && !signal.aborted;
     if (this.#isGathering) await this.#wait(Math.ceil(gatheringMs), signal);
     this.#isGathering = false;
-    if (this.#recordCount === 0 && !signal.aborted) await this.#wait(waitMs, signal);
+    if (this.#recordCount === 0 && !this.#isUrgent && !signal.aborted) await this.#wait(waitMs, signal);
     const { batchBytesMax, batchMax, bytesMax, recordsMax } = this.#limits;
     const taken: SourceRecord[] = [];
     let takenBytes = 0;
@@ -108,6 +111,7 @@ export class RecordQueue {
       this.#byteCount -= bytes;
     }
     this.#recordCount -= taken.length;
+    this.#isUrgent &&= this.#recordCount > 0;
     if (taken.length > 0) this.#gathering.onBatch(systemClock.monotonicMs());
     if (this.#first === this.#groups.length) {
       this.#groups = [];
@@ -130,14 +134,16 @@ export class RecordQueue {
     this.#onRoom?.();
   }
 
-  /** Ends a waiting call of `take`, for example because the reader has failed. */
+  /** Lets `take` return what is there now, for example because the reader has failed, or waits for it to be stored. */
   wake(): void {
+    this.#isUrgent = true;
     this.#onRecords?.();
   }
 
-  get #hasFullPoll(): boolean {
+  get #isPollDue(): boolean {
     const { batchBytesMax, batchMax, bytesMax, recordsMax } = this.#limits;
-    if (this.#room !== null || this.#recordCount >= Math.min(batchMax, recordsMax)) return true;
+    if (this.#isUrgent || this.#room !== null) return true;
+    if (this.#recordCount >= Math.min(batchMax, recordsMax)) return true;
     return this.#byteCount >= Math.min(batchBytesMax, bytesMax);
   }
 

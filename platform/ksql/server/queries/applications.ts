@@ -1,7 +1,5 @@
 // Makes the Streams application of a query, with the server's settings and memory.
-
 import type { ConsumerInterceptor, PartitionOffset, PositionGap } from "@blumfeld/client";
-import { gatheringFetches } from "@blumfeld/core/base";
 import type { Guarantee } from "@blumfeld/core/freshness";
 import type { User } from "@blumfeld/service";
 import { KafkaStreams, type KafkaStreamsOptions, StreamsMemory, type Topology } from "@blumfeld/streams";
@@ -96,26 +94,17 @@ export class Applications {
     const registry = serviceClients.registryOf(user);
     const tuning = this.tuningOf(settings, options.readsCommitted);
     const { clients = {} } = tuning;
-    // A push query never uses transactions: its rows go to the client at once, and an abort could not take them back.
-    const processingGuarantee = options.guarantee?.level === "exactly-once" ? "exactly_once_v2" : "at_least_once";
     // Fetches wait long by default, which keeps idle queries cheap. That is not done if the user has set the wait, or a
     // minimum size of a fetch, with which a long wait would delay records.
     const hasOwnWait = clients.consumer?.fetchWaitMsMax !== undefined || (clients.consumer?.fetchBytesMin ?? 1) > 1;
     const { interceptors } = options;
-    // Streams would take that long wait for a setting of the user, and not gather.
-    const gathers = processingGuarantee === "exactly_once_v2" && tuning.earlyCommitMs !== undefined;
-    const gathering = gathers && gatheringFetches({ ...clients.consumer, ...clients.mainConsumer });
-    const mainConsumer = {
-      ...(!hasOwnWait && { fetchWaitMsMax }),
-      ...gathering,
-      ...clients.mainConsumer,
-      interceptors,
-    };
+    const mainConsumer = { ...(!hasOwnWait && { fetchWaitMsMax }), ...clients.mainConsumer, interceptors };
     return new KafkaStreams(options.topology(report.runWith(registry, options.limits)), {
       ...(await user.clientOptions()),
       ...tuning,
       resultAheadMsMax: options.limits?.aheadMsMax,
-      processingGuarantee,
+      // A push query never uses transactions: its rows go to the client at once, and an abort could not take them back.
+      processingGuarantee: options.guarantee?.level === "exactly-once" ? "exactly_once_v2" : "at_least_once",
       ...(kind === "transient" && { standbyReplicas: undefined }),
       // A store is always restored from committed records only. A rebuild runs with exactly-once, so a query's
       // changelogs may have aborted records even if it no longer uses transactions.

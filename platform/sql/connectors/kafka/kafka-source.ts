@@ -9,7 +9,7 @@ import {
   type MessageBatch,
   type TopicPartitionInput,
 } from "@blumfeld/client";
-import { gatheringFetches, OneAtATime, type TimerHandle, unlessAborted, within } from "@blumfeld/core/base";
+import { fetchGatherMs, OneAtATime, type TimerHandle, unlessAborted, within } from "@blumfeld/core/base";
 import { SqlError } from "../../errors.ts";
 import { repeat } from "../../repeat.ts";
 import { type ConnectorHost, type Source, type SourceOutput, stepRowsMax } from "../connector.ts";
@@ -309,7 +309,7 @@ export class KafkaSource implements Source {
     // After a gap, the job goes on with the first record that is left, unless the table says otherwise.
     return {
       ...options,
-      ...gatheringFetches(options),
+      gatherMsMax: fetchGatherMs(options),
       isolationLevel,
       autoOffsetReset: options.autoOffsetReset ?? "earliest",
       metadataAgeMsMax,

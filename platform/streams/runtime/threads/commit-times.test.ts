@@ -1,5 +1,4 @@
 import { expect, test } from "vitest";
-import { inputGathering } from "../client-settings.ts";
 import { CommitTimes } from "./commit-times.ts";
 
 const caughtUp = { needsCommit: false, isCaughtUp: true };
@@ -35,14 +34,4 @@ test("under a steady flow, a thread rests until its next early commit", () => {
   expect([times.isDue(caughtUp), times.limit(10_000, 100)]).toEqual([false, 20]);
   clock.nowMs = 250;
   expect(times.isDue(caughtUp)).toBe(true);
-});
-
-test.each([
-  [{}, 100],
-  [{ commitIntervalMs: 1000 }, 100],
-  [{ commitIntervalMs: 20 }, 0],
-  [{ processingGuarantee: "at_least_once" }, 0],
-  [{ clients: { consumer: { fetchWaitMsMax: 50 } } }, 0],
-])("with %j, the input gathers for %i ms", (options, gatherMs) => {
-  expect(inputGathering(options).gatherMsMax ?? 0).toBe(gatherMs);
 });

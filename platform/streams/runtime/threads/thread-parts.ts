@@ -11,11 +11,12 @@ import { RecordCache } from "../../stores/record-cache.ts";
 import { type SentRecord, UnwrittenRecords } from "../../task/unwritten-records.ts";
 import type { Topology } from "../../topology/topology.ts";
 import { alert } from "../alerts.ts";
-import { consumerSettings, inputGathering } from "../client-settings.ts";
+import { consumerSettings } from "../client-settings.ts";
 import { AtLeastOnce, type Commits, type CommitsOptions, ExactlyOnce } from "../commits.ts";
 import { DefaultCommits } from "../default-guarantee.ts";
 import { GlobalTables } from "../global-tables.ts";
 import { groupTopology, type TaskPart } from "../group-topology.ts";
+import { inputGatherMs } from "../input-gathering.ts";
 import { InputOffsets } from "../input-offsets.ts";
 import { LostInput } from "../lost-input.ts";
 import { MissingTopics } from "../missing-topics.ts";
@@ -127,17 +128,22 @@ export function threadParts(topology: Topology, streams: KafkaStreamsOptions, pl
   });
   const newConsumer = (
     kind: Parameters<typeof consumerSettings>[1],
-    listeners: Pick<ConsumerOptions, "onCopy" | "onGap"> = {},
+    more: Pick<ConsumerOptions, "gatherMsMax" | "onCopy" | "onGap"> = {},
   ) => {
-    const gathering = kind === "mainConsumer" ? inputGathering(streams) : {};
-    const own = { pollRecordsMax: 1000, partitionBytesMax, ...gathering, ...consumerSettings(streams, kind) };
+    const own = { pollRecordsMax: 1000, partitionBytesMax, ...consumerSettings(streams, kind) };
     // The consumer keeps only one fetch response per partition in advance, and not two, because bytes that wait long are freed late.
     own.partitionBufferBytes ??= own.partitionBytesMax;
     // `LostInput` moves the consumer of the inputs, so that no record is skipped unnoticed.
     const autoOffsetReset = kind === "mainConsumer" ? "none" : "earliest";
-    return new Consumer({ ...client, ...own, autoOffsetReset, ...listeners });
+    return new Consumer({ ...client, ...own, autoOffsetReset, ...more });
   };
-  const consumer = newConsumer("mainConsumer", { onCopy: (copied) => copies.onCopy(copied) });
+  const hasPattern = [...definition.nodes.values()].some(
+    (node) => node.kind === "source" && node.topics instanceof RegExp,
+  );
+  const consumer = newConsumer("mainConsumer", {
+    gatherMsMax: inputGatherMs(streams, parts.list, hasPattern),
+    onCopy: (copied) => copies.onCopy(copied),
+  });
   const reader = newConsumer("restoreConsumer");
   const standbyReader = newConsumer("restoreConsumer", {
     onCopy: (changelog) => void standbys.onChangelogChanged(changelog),

@@ -15,6 +15,8 @@ const json = "org.apache.kafka.connect.json.JsonConverter";
 const avro = "io.confluent.connect.avro.AvroConverter";
 const waitMsMax = 1_800_000;
 const changesPerSecond = 1000;
+/** For both workers. `bench pipeline` has the delay with the default, by which changes gather for half a second. */
+const shortPoll = { "poll.interval.ms": "10" };
 
 class ChangesMeasure implements ConnectMeasure {
   readonly title: string;
@@ -98,7 +100,7 @@ class ChangesMeasure implements ConnectMeasure {
     const count = this.#rowCount;
     const topic = database.topicOf(table);
     await database.fill(table, 1, count);
-    await worker.ask("PUT", `/connectors/${table}/config`, database.config(table, bootstrap));
+    await worker.ask("PUT", `/connectors/${table}/config`, { ...database.config(table, bootstrap), ...shortPoll });
     const snapshot = await recordRate(worker, bootstrap, topic, [0, count]);
     // Pause the connector while the rows are inserted, so that all of these changes wait in the database's log.
     await worker.ask("PUT", `/connectors/${table}/pause`);

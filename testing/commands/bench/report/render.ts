@@ -62,7 +62,11 @@ export function readmeBlocks(results: readonly Result[]): Record<string, string>
     `${medianText(ours)} ${unit}, and Kafka's is ${medianText(theirs)} ${unit}`;
   const coreWrites = /^core-(plain|tls|zstd|partitions): throughput$/;
   const speed = [
-    quote(coreWrites, (_, all) => `On one core, a broker accepts ${ratiosText(all)} times Apache Kafka's throughput.`),
+    quote(
+      coreWrites,
+      ({ machine }, all) =>
+        `On one core (${machine.processor}), a broker accepts ${ratiosText(all)} times Apache Kafka's throughput.`,
+    ),
     quote(
       /^core-fetch: throughput$/,
       (fetch) => `On one core, it serves consumers at ${ratioText(fetch)} times Kafka's rate.`,
@@ -70,6 +74,11 @@ export function readmeBlocks(results: readonly Result[]): Record<string, string>
     quote(
       /^headline: end-to-end p99$/,
       (p99) => `With three brokers on one core, the p99 from producer to consumer is ${both(p99)}.`,
+    ),
+    quote(
+      /^pipeline-one: .*, (100|2,000) rows a second: CPU time for a row$/,
+      ({ machine }, all) =>
+        `From PostgreSQL to a sum, a steady stream takes ${ratiosText(all)} times the CPU time of Apache Kafka, Debezium and Kafka Streams (${machine.processor}).`,
     ),
     quote(/^busy-disk: ack p99$/, (p99) => `On a saturated disk, the p99 of an acknowledgement is ${both(p99)}.`),
     quote(
@@ -82,7 +91,7 @@ export function readmeBlocks(results: readonly Result[]): Record<string, string>
     quote(
       /^headline: records for each CPU second/,
       (rate) =>
-        `\n   At 5,000 records a second on 100 partitions, with three replicas, \`acks=all\` and TLS, it handles\n   **${ratioText(rate)} times Apache Kafka's records for each CPU second**.`,
+        `\n   At 5,000 records a second on 100 partitions, with three replicas, \`acks=all\` and TLS, it handles\n   **${ratioText(rate)} times Apache Kafka's records for each CPU second** (${rate.machine.processor}).`,
     ),
     quote(
       /^headline: RSS/,
