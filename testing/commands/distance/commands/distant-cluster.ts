@@ -50,7 +50,10 @@ export async function startDistantCluster(roundTripMs: number) {
     async roundTripsOf(args: readonly string[], expected: string): Promise<number> {
       const option = args[0]!.startsWith("kafka-") ? "--bootstrap-server" : "--bootstrap";
       peer.begin(roundTripMs);
+      const { exitCode } = process;
       const { error, out } = await runBlumWith({ environment }, ...args, option, `127.0.0.1:${peer.port}`);
+      // A plan with changes sets the exit code of this process.
+      process.exitCode = exitCode;
       if (!out.includes(expected))
         throw new Error(`blum ${args.join(" ")} has not printed ${expected}:\n${error}${out}`);
       return peer.roundTrips;
