@@ -312,7 +312,7 @@ export const commonSettings = definePluginSettings({
   ),
   "poll.interval.ms": pluginSetting(
     long(500, medium, atLeast(1)),
-    "How long a steady stream of changes gathers into one batch, up to 500 ms. A few changes after a pause do not wait.",
+    "How long a steady stream of changes gathers into one batch. With the default, a few changes after a pause do not wait.",
     engine("Poll interval (ms)"),
   ),
   "event.processing.failure.handling.mode": pluginSetting(

@@ -80,11 +80,11 @@ const batchBytesMax = queueBytesMax / 2;
 /** The default of Debezium's `poll.interval.ms`. */
 const usualGatherMs = 500;
 
-/** A user who has said how the worker batches records gets no further pause. */
 function gatherMsOf({ config, gatherMsMax = usualGatherMs }: ChangeTaskOptions): number {
-  const written = Number(config["poll.interval.ms"]?.trim() || Number.POSITIVE_INFINITY);
-  const hasOwnBatching = "transaction.boundary" in config || "producer.override.linger.ms" in config;
-  return Math.min(written, hasOwnBatching ? 0 : gatherMsMax);
+  const written = config["poll.interval.ms"]?.trim();
+  if (written) return Number(written);
+  // A user who has said how the worker batches records gets no further pause.
+  return "transaction.boundary" in config || "producer.override.linger.ms" in config ? 0 : gatherMsMax;
 }
 
 export function startChangeTask(options: ChangeTaskOptions): SourceTask {
@@ -183,7 +183,7 @@ class ChangeTask implements SourceTask {
   }
 
   get pollIntervalMs(): number {
-    return this.#options.pollIntervalMs ?? 0;
+    return (this.#options.pollIntervalMs ?? 0) + Math.max(0, gatherMsOf(this.#options) - usualGatherMs);
   }
 
   completeUpToMs(): number | null {

@@ -28,37 +28,44 @@ test.each<[string, number, Case]>([
   ["the end of a snapshot", 5, { after: (queue) => queue.push([{ isMilestone: true } as SourceRecord], 0) }],
   ["the end of the reader", 5, { count: 0, after: (queue) => queue.wake() }],
   ["a short poll.interval.ms", 50, { config: { "poll.interval.ms": "50" } }],
-  ["a long poll.interval.ms", 500, { config: { "poll.interval.ms": "1000" } }],
+  ["a long poll.interval.ms", 800, { config: { "poll.interval.ms": "800" } }],
   ["a written transaction.boundary", 5, { config: { "transaction.boundary": "poll" } }],
   ["a written linger.ms", 5, { config: { "producer.override.linger.ms": "0" } }],
-])("with %s, a poll takes %i ms", async (_, waitMs, { after, bytes = 1, count = 1, pollCount = 11, ...options }) => {
-  vi.useFakeTimers();
-  const clock = vi.spyOn(systemClock, "monotonicMs").mockImplementation(() => Date.now());
-  onTestFinished(() => {
-    clock.mockRestore();
-    vi.useRealTimers();
-  });
-  let queue!: RecordQueue;
-  const push = (): void => void queue.push([{ sourceOffset: {} } as SourceRecord], bytes);
-  const task = startChangeTask({
-    reader: {
-      run(run) {
-        queue = run.queue;
-        run.connected();
-        return new Promise(() => {});
+])(
+  "with %s, the records are polled after %i ms",
+  async (_, waitMs, { after, bytes = 1, count = 1, pollCount = 11, ...options }) => {
+    vi.useFakeTimers();
+    const clock = vi.spyOn(systemClock, "monotonicMs").mockImplementation(() => Date.now());
+    onTestFinished(() => {
+      clock.mockRestore();
+      vi.useRealTimers();
+    });
+    let queue!: RecordQueue;
+    const push = (): void => void queue.push([{ sourceOffset: {} } as SourceRecord], bytes);
+    const task = startChangeTask({
+      reader: {
+        run(run) {
+          queue = run.queue;
+          run.connected();
+          return new Promise(() => {});
+        },
       },
-    },
-    config: {},
-    from: null,
-    signal: new AbortController().signal,
-    ...options,
-  });
-  const beganMs = Date.now();
-  for (let polled = 0; polled < pollCount; polled++) await Promise.all([task.poll(), push()]);
-  const polling = Promise.resolve(task.poll()).then(() => [queue.recordCount, Date.now() - beganMs]);
-  await vi.advanceTimersByTimeAsync(5);
-  for (let pushed = 0; pushed < count; pushed++) push();
-  after?.(queue);
-  await vi.advanceTimersByTimeAsync(1000);
-  expect(await polling).toEqual([0, waitMs]);
-});
+      config: {},
+      from: null,
+      signal: new AbortController().signal,
+      ...options,
+    });
+    const beganMs = Date.now();
+    for (let polled = 0; polled < pollCount; polled++) await Promise.all([task.poll(), push()]);
+    const polling = (async () => {
+      do await task.poll();
+      while (queue.recordCount > 0);
+      return Date.now() - beganMs;
+    })();
+    await vi.advanceTimersByTimeAsync(5);
+    for (let pushed = 0; pushed < count; pushed++) push();
+    after?.(queue);
+    await vi.advanceTimersByTimeAsync(1000);
+    expect(await polling).toBe(waitMs);
+  },
+);

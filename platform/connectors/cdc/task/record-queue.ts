@@ -91,13 +91,15 @@ export class RecordQueue {
 
   /**
    * Returns the next records, at most `batchMax` of them and at most `batchBytesMax` of memory. The records of one change are never divided, so a single change
-   * may exceed these limits. Returns an empty list if no record comes within `waitMs`.
+   * may exceed these limits. Returns an empty list if no record comes within `waitMs`, or if they gather for longer.
    */
   async take(waitMs: number, signal: AbortSignal): Promise<SourceRecord[]> {
     const gatheringMs = this.#gathering.endMs - systemClock.monotonicMs();
     this.#isGathering = gatheringMs > 0 && !this.#isPollDue && !signal.aborted;
-    if (this.#isGathering) await this.#wait(Math.ceil(gatheringMs), signal);
+    if (this.#isGathering) await this.#wait(Math.min(Math.ceil(gatheringMs), waitMs), signal);
+    const gathersOn = this.#isGathering && gatheringMs > waitMs && !this.#isPollDue;
     this.#isGathering = false;
+    if (gathersOn) return [];
     if (this.#recordCount === 0 && !this.#isUrgent && !signal.aborted) await this.#wait(waitMs, signal);
     const { batchBytesMax, batchMax, bytesMax, recordsMax } = this.#limits;
     const taken: SourceRecord[] = [];

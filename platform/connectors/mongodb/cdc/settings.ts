@@ -57,7 +57,7 @@ export const cdcSettings = definePluginSettings({
   "skipped.operations": text("t", "The operations to leave out, of c, u and d."),
   "tombstones.on.delete": flag(true, "Whether a tombstone follows each delete."),
   "max.batch.size": count(2048, "How many documents are read at a time.", 1),
-  "poll.interval.ms": count(500, "How long a steady stream of changes gathers into one batch, up to 500 ms.", 0),
+  "poll.interval.ms": count(500, "How long a steady stream of changes gathers into one batch.", 0),
   "heartbeat.interval.ms": count(0, "How often a heartbeat record is written; 0 for never."),
   "topic.heartbeat.prefix": text("__debezium-heartbeat", "The beginning of the heartbeat topic's name."),
   "topic.delimiter": text(".", "What stands between the parts of a topic's name."),
