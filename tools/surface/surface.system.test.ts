@@ -97,7 +97,7 @@ const startsOfFormat4 = [
 ];
 const startsOfFormat5 = [
   ...["topic repartition", "topic replay", "verify", "resync"].map((name) => `command ${name}`),
-  "export @blumfeld/client Outbox.send:",
+  "export @blumfeld/client Outbox.ready:",
   "service sql setting sql-gateway.group.id",
 ];
 
