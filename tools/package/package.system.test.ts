@@ -192,8 +192,7 @@ test("strict programs compile against the declarations, all of which are checked
     "schemas-wrong.ts": schemaProgram.replace("{ id, note:", "{ id, nota:"),
   });
   expect(errors).toEqual([
-    // The compiler reports the error at the call of `send` and not at the wrong field, because `send` has several signatures.
-    expect.stringMatching(/^schemas-wrong\.ts\(18,25\): error TS2769/),
+    expect.stringMatching(/^schemas-wrong\.ts\(18,63\): error TS2769.*'nota' does not exist/s),
     expect.stringMatching(/^wrong\.ts.*bootstrapServer/),
   ]);
 });

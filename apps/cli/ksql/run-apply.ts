@@ -111,7 +111,7 @@ function stepsOf(
   { assumed, ...context }: PlanContext = {},
 ): Promise<readonly PlanStep[]> {
   if (flags.allowLoss === true) client.properties.set("blumfeld.ksql.rebuild.allow.loss", "true");
-  return client.plan(script.text, undefined, assumed, context).catch((error: unknown) => {
+  return client.plan(script.text, undefined, assumed, { ...context, warnsOfLoss: true }).catch((error: unknown) => {
     // A message with a place counts its lines from the script's beginning.
     const refused = error instanceof KsqlFailure && !/^line \d/.test(error.message) ? error.statementText : null;
     const start = Math.max(0, script.text.indexOf(refused?.replace(/;$/, "").trim() ?? ""));

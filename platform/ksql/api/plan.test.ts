@@ -184,15 +184,19 @@ describe("A rebuild", () => {
   });
 
   test("warns if the input has lost records, and is refused if the settings forbid that", async () => {
-    const { firsts, plan } = await serverWith(running);
+    const { firsts, plan, server } = await serverWith(running);
     const changed = totals(", MAX(n) AS m");
+    const askingPlan = async (ksql: string) =>
+      (await server.api.post("/blumfeld/v1/plan", { ksql, warnsOfLoss: true })).text();
     firsts.push(0);
     expect(await plan(changed)).toMatchObject([{ action: "rebuild", warnings: [] }]);
     firsts.push(1, 2);
     const loss = "The topic SALES no longer has its oldest 3 offsets.";
-    expect(await plan(changed)).toMatchObject([{ warnings: [loss] }]);
+    const refusal = `TOTALS cannot be rebuilt in full. ${loss}`;
+    await expect(plan(changed)).rejects.toThrow(refusal);
+    expect(JSON.parse(await askingPlan(changed))).toMatchObject({ steps: [{ warnings: [loss] }] });
     for (const setting of ["'blumfeld.ksql.rebuild' = 'always'", "'blumfeld.ksql.rebuild.allow.loss' = 'false'"])
-      await expect(plan(`SET ${setting}; ${changed}`)).rejects.toThrow(`TOTALS cannot be rebuilt in full. ${loss}`);
+      expect(await askingPlan(`SET ${setting}; ${changed}`)).toContain(refusal);
     expect(await plan(`SET 'blumfeld.ksql.rebuild.allow.loss' = 'true'; ${changed}`)).toMatchObject([
       { warnings: [loss] },
     ]);

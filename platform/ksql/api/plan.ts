@@ -32,8 +32,12 @@ const isDefinition = (statement: Statement): statement is Definition =>
 
 type Surroundings = Omit<PlanContext, "assumed">;
 
-/** Reads the members `earlier` and `project` of a request. */
-export function surroundingsOf({ earlier = [], project }: Readonly<Record<string, unknown>>): Surroundings {
+/** Reads the members `earlier`, `project` and `warnsOfLoss` of a request. */
+export function surroundingsOf({
+  earlier = [],
+  project,
+  warnsOfLoss,
+}: Readonly<Record<string, unknown>>): Surroundings {
   const isList = Array.isArray(earlier) && earlier.every((text) => typeof text === "string");
   if (!isList || earlier.join("").length > statementLengthMax)
     throw apiError(
@@ -41,7 +45,7 @@ export function surroundingsOf({ earlier = [], project }: Readonly<Record<string
       `earlier must be a list of scripts with at most ${statementLengthMax} characters in all.`,
     );
   if (project !== undefined && typeof project !== "string") throw apiError("badRequest", "project must be a string.");
-  return { earlier, project };
+  return { earlier, project, warnsOfLoss: warnsOfLoss === true };
 }
 
 interface Parsed {
@@ -76,7 +80,7 @@ export async function planScript(
   script: Script,
   call: ApiCall,
   cluster = call.access.cluster,
-  { earlier = [], project }: Surroundings = {},
+  { earlier = [], project, warnsOfLoss = false }: Surroundings = {},
 ): Promise<{ readonly steps: readonly PlanStep[] }> {
   // Another user's repeated statement would normally take a source over. Here it counts as unchanged, whoever owns it.
   const owns = () => true;
@@ -98,10 +102,8 @@ export async function planScript(
       await checkVisible(statement, call.backend.catalog, call);
       const match =
         statement.kind === "insertSelect" ? await matchInsert(statement, inserts, environmentOf(given)) : {};
-      const own = withSettings(
-        given,
-        match.id === undefined ? lossSettings(statement, given) : { [replacesSetting]: match.id },
-      );
+      const forLoss = warnsOfLoss ? lossSettings(statement, given) : {};
+      const own = withSettings(given, match.id === undefined ? forLoss : { [replacesSetting]: match.id });
       const change = await prepareChange(statement, { ...environmentOf(own), owns });
       if (change.command !== null) await call.access.check(change, catalog);
       const step = stepOf(statement, { warnings: match.warnings, ...change }, catalog, own);

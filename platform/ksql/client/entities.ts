@@ -85,6 +85,8 @@ export interface PlanContext {
   readonly earlier?: readonly string[] | undefined;
   /** The name with which new queries are marked. */
   readonly project?: string | undefined;
+  /** Whether a changed table whose input has expired gets a warning instead of a refusal. The caller must show it. */
+  readonly warnsOfLoss?: boolean | undefined;
 }
 
 export interface ListedQuery {
