@@ -5,7 +5,7 @@ import { systemClock } from "@blumfeld/host/process";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { StateMarks } from "../resync/state-marks.ts";
 import { type ChangeTaskOptions, startChangeTask } from "./change-task.ts";
-import type { RecordQueue } from "./record-queue.ts";
+import { RecordQueue } from "./record-queue.ts";
 
 interface Case extends Partial<Pick<ChangeTaskOptions, "config" | "gatherMsMax">> {
   /** How many polls with one record each come first. */
@@ -69,3 +69,8 @@ test.each<[string, number, Case]>([
     expect(await polling).toBe(waitMs);
   },
 );
+
+test("a poll of a task that is ending does not wait", async () => {
+  const queue = new RecordQueue({ batchMax: 9, recordsMax: 9, batchBytesMax: 9, bytesMax: 9 });
+  expect(await queue.take(3_600_000, AbortSignal.abort())).toEqual([]);
+});

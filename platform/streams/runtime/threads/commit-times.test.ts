@@ -35,3 +35,12 @@ test("under a steady flow, a thread rests until its next early commit", () => {
   clock.nowMs = 250;
   expect(times.isDue(caughtUp)).toBe(true);
 });
+
+test("a slow commit makes the next early one wait eight times as long", () => {
+  const { clock, times } = setUp(250);
+  clock.nowMs = 1000;
+  times.hasUncommitted = true;
+  times.onCommitted(100);
+  times.hasUncommitted = true;
+  expect(times.limit(10_000, 100)).toBe(800);
+});
