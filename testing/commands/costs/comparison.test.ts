@@ -29,6 +29,12 @@ test.each<[Partial<Counts>, string[]]>([
   expect(figures.filter(({ hasFailed }) => hasFailed).map(({ name }) => name)).toEqual(names);
 });
 
+test("a fixed bound for the fetch rounds holds even if the other build exceeds it", () => {
+  const hasFailed = (fetches: number) =>
+    compare(costWith({ fetches: 100 }), { ...costWith({ fetches }), fetchRoundsMax: 0.5 }).figures.at(-1)!.hasFailed;
+  expect([50, 51].map(hasFailed)).toEqual([false, true]);
+});
+
 test("the table has the figures for each step, and omits rare calls", () => {
   const table = tableOf(compare(costWith({}), costWith({ calls: { read: 600, writev: 599, close: 1 } })));
   expect(table.trim().replace(/ +/g, " ").split("\n").toSpliced(1, 1)).toEqual([

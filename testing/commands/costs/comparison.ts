@@ -10,6 +10,7 @@ export interface Cost {
   readonly workload: string;
   readonly process: string;
   readonly stepCount: number;
+  readonly fetchRoundsMax?: number | undefined;
   readonly counts: Counts;
 }
 
@@ -19,6 +20,8 @@ export interface Figure {
   readonly before: number;
   readonly now: number;
   readonly hasFailed: boolean;
+  /** The fixed bound, if the figure has one. */
+  readonly max?: number | undefined;
 }
 
 export interface Comparison {
@@ -27,7 +30,7 @@ export interface Comparison {
   readonly figures: readonly Figure[];
 }
 
-/** Only the two totals can fail, so that a change may replace one kind of call or memory with another. */
+/** Only the two totals must not grow, so that a change may replace one kind of call or memory with another. */
 export function compare(before: Cost, now: Cost): Comparison {
   const figure = (name: string, count: (counts: Counts) => number, isBounded = false): Figure => ({
     name,
@@ -36,13 +39,15 @@ export function compare(before: Cost, now: Cost): Comparison {
     hasFailed: isBounded && 100 * count(now.counts) > (100 + growthPercentMax) * count(before.counts),
   });
   const callNames = Object.keys({ ...before.counts.calls, ...now.counts.calls }).sort();
+  const rounds = figure("fetch rounds", ({ fetches }) => fetches);
+  const max = now.fetchRoundsMax;
   const figures = [
     figure("allocated bytes", ({ bufferBytes, heapBytes }) => heapBytes + bufferBytes, true),
     figure("allocated bytes: buffers", ({ bufferBytes }) => bufferBytes),
     figure("system calls", ({ calls }) => sum(Object.values(calls), (count) => count), true),
     ...callNames.map((name) => figure(`system calls: ${name}`, ({ calls }) => calls[name] ?? 0)),
     figure("wake-ups", ({ wakeUps }) => wakeUps),
-    figure("fetch rounds", ({ fetches }) => fetches),
+    { ...rounds, max, hasFailed: max !== undefined && rounds.now > max },
   ];
   return { workload: now.workload, process: now.process, figures };
 }
@@ -65,7 +70,7 @@ export function tableOf({ figures, process, workload }: Comparison): string {
       { title: "before", cell: ({ before }) => formatted(before), align: "right" },
       { title: "now", cell: ({ now }) => formatted(now), align: "right" },
       { title: "change", cell: changeOf, align: "right" },
-      { title: "", cell: ({ hasFailed }) => (hasFailed ? `FAILED: above ${growthPercentMax} %` : "") },
+      { title: "", cell: ({ hasFailed, max }) => (hasFailed ? `FAILED: above ${max ?? `${growthPercentMax} %`}` : "") },
     ],
     figures.filter(({ before, hasFailed, now }) => hasFailed || Math.max(before, now) >= shownCountMin),
   );

@@ -129,12 +129,18 @@ async function countWorkloads(lockStep: LockStep, folder: string): Promise<Cost[
   };
   const costs: Cost[] = [];
   for (let mark = await nextMark(); mark !== "end"; mark = await nextMark()) {
-    const { name: workload, processes, stepCount } = mark;
+    const { fetchRoundsMax, name: workload, processes, stepCount } = mark;
     const ends = [];
     for (const name of processes) ends.push(await lockStep.processes.get(name)!.beginCount(lockStep.nowMs));
     await nextMark();
     for (const [index, end] of ends.entries())
-      costs.push({ workload, process: processes[index]!, stepCount, counts: await end(lockStep.nowMs) });
+      costs.push({
+        workload,
+        process: processes[index]!,
+        stepCount,
+        fetchRoundsMax,
+        counts: await end(lockStep.nowMs),
+      });
   }
   return costs;
 }

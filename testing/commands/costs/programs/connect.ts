@@ -27,9 +27,10 @@ await createTopics("orders", "lines");
 const output = resolve("output.txt");
 await startConnector("Sink", { topics: "orders", file: output });
 const sinkStepCount = await runWorkload(
-  { name: `write ${ordersInStep} records to a file`, processes, stepCount: 40, stepMs: 25 },
+  { name: `write ${ordersInStep} records to a file`, processes, stepCount: 40, stepMs: 25, fetchRoundsMax: 0.5 },
   (step) => sendOrders("orders", step),
 );
+await sleep(200);
 equal(readFileSync(output, "utf8").split("\n").length - 1, sinkStepCount * ordersInStep);
 
 const input = resolve("input.txt");

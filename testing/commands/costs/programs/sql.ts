@@ -55,7 +55,13 @@ for (const { query, rowCountOf, verb } of jobs) {
   const jobId = await run(`CREATE TABLE results WITH (${optionsOf(`${verb}-out`)}) AS ${query}`);
   await sleep(2000);
   // The steps span two seconds, which is the period of the gateway's housekeeping.
-  const workload = { name: `${verb} ${ordersInStep} rows`, processes: ["sql"], stepCount: 80, stepMs: 25 };
+  const workload = {
+    name: `${verb} ${ordersInStep} rows`,
+    processes: ["sql"],
+    stepCount: 80,
+    stepMs: 25,
+    fetchRoundsMax: 0.5,
+  };
   const stepCount = await runWorkload(workload, (step) => sendOrders(`${verb}-in`, step));
   await sleep(500);
   equal(await recordCountOf(`${verb}-out`), rowCountOf(stepCount * ordersInStep));

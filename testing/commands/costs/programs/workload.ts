@@ -10,6 +10,8 @@ export interface Workload {
   readonly stepCount: number;
   /** The time from one step to the next. It decides the weight of periodic work, such as heartbeats and commits. */
   readonly stepMs: number;
+  /** A bound for each step that holds whatever the other build does. It shows that a service gathers its input. */
+  readonly fetchRoundsMax?: number;
 }
 
 /** "end" ends the workload before it, or else the program. */
