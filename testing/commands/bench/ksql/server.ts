@@ -47,5 +47,5 @@ export async function startServer(bootstrap: string, folder: string): Promise<Be
     await service[Symbol.asyncDispose]();
     throw error;
   });
-  return { ...service, run, hasRead };
+  return Object.assign(service, { run, hasRead });
 }
