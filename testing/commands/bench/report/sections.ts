@@ -207,9 +207,9 @@ just started cannot hold this rate for its first seconds.`,
     names: /^cdc-postgresql$/,
     peer: { title: "Debezium 3.5", against: "debezium" },
     text: `Blumfeld's worker, and Debezium on Apache Kafka's worker, get the same configuration. Each reads a snapshot of 200,000
-rows of PostgreSQL as JSON, and then as many changes from its log. Both have a \`poll.interval.ms\` of 10.
-With its default, the delay of each is about half a second.`,
-    labelOf: ({ figure }) => figure.replace(/^.*?: /, ""),
+rows of PostgreSQL as JSON, and then as many changes from its log. The delay with default settings is
+[in the pipeline's table](#from-a-database-to-a-sum).`,
+    labelOf: ({ figure }) => (figure.endsWith("p99") ? undefined : figure.replace(/^.*?: /, "")),
   },
 ];
 
