@@ -1,5 +1,13 @@
 import { startCluster } from "@blumfeld/testing/support/test-cluster.ts";
 import { expect, test } from "vitest";
+import type { Consumer } from "./consumer.ts";
+
+async function valuesBefore(consumer: Consumer, offset: number): Promise<(string | null)[]> {
+  const values: (string | null)[] = [];
+  const until = [{ topic: "orders", partition: 0, offset }];
+  for await (const message of consumer.messages({ until })) values.push(message.valueText());
+  return values;
+}
 
 test("a loop whose end follows a marker gets nothing of the next transaction", async () => {
   await using cluster = await startCluster();
@@ -13,13 +21,7 @@ test("a loop whose end follows a marker gets nothing of the next transaction", a
   }
   const consumer = cluster.consumer({ isolationLevel: "read_uncommitted" });
   await consumer.assignTopics(["orders"], "beginning");
-  const valuesBefore = async (offset: number) => {
-    const values: (string | null)[] = [];
-    const until = [{ topic: "orders", partition: 0, offset }];
-    for await (const message of consumer.messages({ until })) values.push(message.valueText());
-    return values;
-  };
-  expect([await valuesBefore(2), await valuesBefore(3)]).toEqual([["first"], ["second"]]);
+  expect([await valuesBefore(consumer, 2), await valuesBefore(consumer, 3)]).toEqual([["first"], ["second"]]);
 });
 
 test("a loop ends inside a batch, also if it does not get the last record before its end", async () => {
@@ -29,13 +31,7 @@ test("a loop ends inside a batch, also if it does not get the last record before
   await Promise.all(["a", "b", "c"].map((value) => producer.send({ topic: "orders", value })));
   const consumer = cluster.consumer({ interceptors: [{ onMessage: (message) => message.offset !== 1 }] });
   await consumer.assignTopics(["orders"], "beginning");
-  const valuesBefore = async (offset: number) => {
-    const values: (string | null)[] = [];
-    const until = [{ topic: "orders", partition: 0, offset }];
-    for await (const message of consumer.messages({ until })) values.push(message.valueText());
-    return values;
-  };
-  expect([await valuesBefore(2), await valuesBefore(3)]).toEqual([["a"], ["c"]]);
+  expect([await valuesBefore(consumer, 2), await valuesBefore(consumer, 3)]).toEqual([["a"], ["c"]]);
 });
 
 test("a second loop gets its records while another partition's records fill the buffer", async () => {
