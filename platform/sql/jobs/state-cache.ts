@@ -74,6 +74,12 @@ export class StateCache {
     this.obstacle = null;
   }
 
+  /** Finds out whether an eviction would be possible. The heap can be full before the first one was due. */
+  probe(): void {
+    const [table] = this.#cached;
+    if (table !== undefined && this.obstacle === null) this.#open(table);
+  }
+
   /** Evicts the largest tables. Yields now and then. The operators must hold nothing back, and must not work until the generator has ended. */
   *evict(): Generator<void, void> {
     const bytesMax = keptPartMax * this.#bytesMax;

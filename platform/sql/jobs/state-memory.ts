@@ -124,6 +124,7 @@ export class StateMemory implements HeapUser {
         "plan",
         `The query makes more result rows at once than fit into the heap of ${size}, which all jobs share. Make its joins more selective, or ${remedy}.`,
       );
+    this.cache.probe();
     this.#fail(`the heap of ${size}, which limits ${bytesLimitSetting} for all jobs together, is almost full`, remedy);
     results?.discard();
   }

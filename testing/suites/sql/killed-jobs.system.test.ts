@@ -48,8 +48,7 @@ test("jobs whose states outgrow the heap use the disk or fail, and another job g
     { state: "FINISHED", restarts: 0, error: null },
     failed,
     failed,
-    // The estimate of this state may still be too small for an attempt to evict it.
-    { ...failed, error: expect.stringMatching(/heap of 96 MB.*(table\.exec\.state\.ttl|io\.tmp\.dirs)/) },
+    failed,
     { ...failed, error: expect.stringMatching(/more result rows.*heap of 96 MB/) },
   ]);
 });
