@@ -21,7 +21,7 @@ export const foldersBySuite: Readonly<Record<string, readonly string[]>> = {
   "foreign-clients": [...broker, "apps/kafka-tools"],
   hostile: broker,
   lake: ["platform/iceberg", "platform/catalog", "platform/connectors/iceberg", "platform/file-formats"],
-  network: ["host/transport", "host/http", "client/databases", "platform/connectors"],
+  network: ["host/transport", "host/http", "client/database", "platform/connectors"],
   pipeline: ["platform/connect", "platform/connectors/postgres-cdc", "platform/sql", "platform/registry", "apps/cli"],
   "refused-records": [
     ...["connect", "connectors/mirror", "streams", "sql", "ksql", "rest-proxy", "mqtt"].map(
