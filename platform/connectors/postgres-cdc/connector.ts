@@ -8,7 +8,7 @@ import { postgresProblems, postgresSettings, unusedPostgresSettings } from "./ba
 import { outboxRewriter } from "./outbox-records.ts";
 
 /** An application waits for the records of its outbox, so they gather for less time than a table's changes. */
-const outboxGatherMs = 15;
+const outboxGatherMs = 10;
 
 const connectorWith = (isSlotTemporary: boolean) =>
   defineSource({
