@@ -1,5 +1,5 @@
 // A NestJS microservice over Kafka that answers requests and receives events. NestJS's transport imports kafkajs. Install @blumfeld/kafkajs under that name,
-// as docs/client/kafkajs.md shows.
+// as docs/apps/client/kafkajs.md shows.
 import "reflect-metadata";
 import { Controller, Module } from "@nestjs/common";
 import { NestFactory } from "@nestjs/core";

@@ -1,4 +1,4 @@
-// Makes a test fail, and compares its message with the one in docs/testkit.md. The tests that the page shows run in
+// Makes a test fail, and compares its message with the one in docs/apps/testkit.md. The tests that the page shows run in
 // testing/suites/examples/manual.system.test.ts.
 import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -7,7 +7,7 @@ import { expect, test } from "vitest";
 import * as testkit from "./index.ts";
 import "./matchers/vitest.ts";
 
-const page = readFileSync(join(dirname(fileURLToPath(import.meta.url)), "..", "..", "docs", "testkit.md"), "utf8");
+const page = readFileSync(join(dirname(fileURLToPath(import.meta.url)), "..", "..", "docs", "apps", "testkit.md"), "utf8");
 const blocksOf = (language: string): string[] =>
   [...page.matchAll(new RegExp(`\`\`\`${language}\\n([\\s\\S]*?)\`\`\``, "g"))].map(([, text]) => text!);
 

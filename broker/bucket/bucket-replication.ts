@@ -1,4 +1,4 @@
-// Replication through an S3 bucket (docs/design/replication.md), which avoids the cost of traffic between zones.
+// Replication through an S3 bucket (docs/internals/design/replication.md), which avoids the cost of traffic between zones.
 // Leaders upload new records and send pointers to them; followers read the bucket and write ordinary logs. A broker
 // without remote storage has none of this.
 

@@ -1,5 +1,5 @@
 // Holds the commits of transactions for a moment, so that a standby or a backup can read offsets and the ends of logs
-// while no transaction is half committed. Records and aborts are not held. docs/design/standby.md describes the whole.
+// while no transaction is half committed. Records and aborts are not held. docs/internals/design/standby.md describes the whole.
 import { type Clock, sleep, type TimerHandle, type Timers } from "@blumfeld/core/base";
 
 /** What a hold needs to know about one partition of `__transaction_state` that this broker leads. */

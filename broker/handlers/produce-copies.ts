@@ -2,7 +2,7 @@
 //
 // The sender names the value of that setting and the offset at which it believes the log to end. So a sender that is late,
 // repeated or replaced changes nothing. In the response, `baseOffset` is the committed end of the log, from which the
-// sender continues. A request without records only asks for that end. docs/design/standby.md describes the whole.
+// sender continues. A request without records only asks for that end. docs/internals/design/standby.md describes the whole.
 import { batchSetBaseOffset, type Offset, standbyJournalPrefix } from "@blumfeld/core/model";
 import { type ApiKey, ErrorCode, type ProduceRequest, type ProduceResponseInit } from "@blumfeld/core/protocol";
 import { answerAtTurnEnd, type Handler, type RequestContext } from "../base/request-context.ts";

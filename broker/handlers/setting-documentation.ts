@@ -95,7 +95,7 @@ const all: ReadonlyMap<string, string> = new Map(
 
 /**
  * Returns the description of a setting. Null for settings that are not documented in this file. Those that only brokers have are described in
- * docs/configuration.md.
+ * docs/reference/configuration.md.
  */
 export function settingDocumentation(name: string): string | null {
   return all.get(name) ?? null;

@@ -1,4 +1,4 @@
-// Puts together what finds and repairs damage in a broker's replicas, with its metrics. docs/design/self-healing.md has
+// Puts together what finds and repairs damage in a broker's replicas, with its metrics. docs/internals/design/self-healing.md has
 // the design.
 import { sum } from "@blumfeld/core/base";
 import type { BrokerParts } from "../parts.ts";

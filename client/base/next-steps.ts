@@ -1,4 +1,4 @@
-// What a person can do about each error of Kafka's protocol. Shown with the error's message by the client, the blum command and docs/errors.md.
+// What a person can do about each error of Kafka's protocol. Shown with the error's message by the client, the blum command and docs/reference/errors.md.
 import type { ErrorName } from "@blumfeld/core/protocol";
 
 const rights = (kind: string): string =>

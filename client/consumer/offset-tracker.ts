@@ -1,5 +1,5 @@
 // Decides for one partition which messages are done, and so which offset may be committed. Every way of reading, every
-// commit, seek and rebalance goes through it. It does no IO. docs/design/client.md has a picture.
+// commit, seek and rebalance goes through it. It does no IO. docs/internals/design/client.md has a picture.
 //
 // The partition:  assigning → owned → revoking → revoked.  Messages are handed out only while it is owned.
 //

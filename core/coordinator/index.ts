@@ -1,5 +1,5 @@
 // The coordinators for groups, share groups, streams groups and transactions. Each consists of shards, which determine the records and the answer for each
-// request. See docs/design/coordinators.md.
+// request. See docs/internals/design/coordinators.md.
 export * from "./group/index.ts";
 export * from "./group/streams/index.ts";
 export * from "./runtime/index.ts";

@@ -1,4 +1,4 @@
-// Up to when an output is complete, and which step holds that time back. docs/design/lasting-work.md has the model.
+// Up to when an output is complete, and which step holds that time back. docs/internals/design/lasting-work.md has the model.
 export * from "./evidence.ts";
 export * from "./freshness.ts";
 export * from "./input-progress.ts";

@@ -3,7 +3,7 @@ import { droppedInRowMin, type TaskEvidence } from "./evidence.ts";
 import { markIntervalMs } from "./marks.ts";
 import { markAt, reachedMs } from "./proofs.ts";
 
-/** From the best to the worst. docs/freshness.md says what each means. */
+/** From the best to the worst. docs/reference/freshness.md says what each means. */
 export const freshnessStates = ["current", "starting", "unknown", "behind", "paused", "incomplete", "stalled"] as const;
 export type FreshnessState = (typeof freshnessStates)[number];
 

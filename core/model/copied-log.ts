@@ -1,4 +1,4 @@
-// What brokers and the programs that copy logs into them agree on. docs/design/standby.md explains it.
+// What brokers and the programs that copy logs into them agree on. docs/internals/design/standby.md explains it.
 import { batchAt } from "./record-batch.ts";
 import { batchRefreshCrc } from "./record-batch-patch.ts";
 

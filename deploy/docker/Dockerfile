@@ -1,5 +1,5 @@
 # A node or one of the services: docker build -f deploy/docker/Dockerfile -t blumfeld .
-# It takes the variables of the images of Apache Kafka, Confluent, Bitnami and Debezium: docs/deployment/docker.md
+# It takes the variables of the images of Apache Kafka, Confluent, Bitnami and Debezium: docs/run/deployment/docker.md
 FROM node:24-bookworm-slim AS build
 WORKDIR /source
 COPY . .

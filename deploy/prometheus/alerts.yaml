@@ -1,4 +1,4 @@
-# Alerts for the nodes and all services. docs/deployment/monitoring.md has the labels that they need.
+# Alerts for the nodes and all services. docs/run/deployment/monitoring.md has the labels that they need.
 groups:
   - name: blumfeld-processes
     rules:

@@ -1,4 +1,4 @@
-// Apache Iceberg's tables. The catalog, the store, the clock and random numbers are arguments: docs/design/lake.md.
+// Apache Iceberg's tables. The catalog, the store, the clock and random numbers are arguments: docs/internals/design/lake.md.
 export { type FileColumn, openColumns } from "./files/column-reader.ts";
 export { readRows } from "./files/file-reader.ts";
 export * from "./format/index.ts";

@@ -18,7 +18,7 @@ export async function buildConsole(root, folder = join(root, "dist", "console"))
     bundle: true,
     splitting: true,
     format: "esm",
-    // The browsers that docs/console.md names.
+    // The browsers that docs/start/console.md names.
     target: ["chrome123", "firefox125", "safari17.5"],
     entryNames: "[name]-[hash]",
     chunkNames: "[name]-[hash]",

@@ -1,4 +1,4 @@
-// Generates a page in docs/cli for each command from its `--help` text, and their index docs/cli.md.
+// Generates a page in docs/reference/cli for each command from its `--help` text, and their index docs/reference/cli.md.
 
 import { commandTable } from "@blumfeld/cli/command-table.ts";
 import { kafkaToolTable } from "@blumfeld/cli/kafka-scripts/tool-table.ts";
@@ -44,11 +44,11 @@ function sectionsOf(command: Command, words: readonly string[]): string[] {
 
 /** The pages by their paths in docs/. */
 export async function cliDocuments(): Promise<Record<string, string>> {
-  const pages: Record<string, string> = { "cli.md": indexDocument() };
+  const pages: Record<string, string> = { "reference/cli.md": indexDocument() };
   for (const row of commandTable) {
     const program = await createProgram(io, row);
     const command = program.commands.find((one) => one.name() === row.name)!;
-    pages[`cli/${row.name}.md`] = [
+    pages[`reference/cli/${row.name}.md`] = [
       ...sectionsOf(command, [row.name]),
       "Generated from the command's help by `npm run codegen`. [All commands](../cli.md).\n",
     ].join("\n");

@@ -1,4 +1,4 @@
-// Generates docs/configuration.md from the declarations of the settings.
+// Generates docs/reference/configuration.md from the declarations of the settings.
 import {
   actedOn,
   brokerDefinitions,
@@ -89,7 +89,7 @@ tunnel. \`auto\` is replaced as follows:
 
 - Other nodes get the address in \`listeners\` if that is a specific address, and otherwise the machine's name.
 - For all nodes on the machine that a client has dialled, the client gets the address that it dialled.
-- In the container image, the clients of a published port get [\`127.0.0.1\`](deployment/docker.md#where-clients-are-sent).
+- In the container image, the clients of a published port get [\`127.0.0.1\`](../run/deployment/docker.md#where-clients-are-sent).
 - For nodes on other machines, the client gets the addresses that those nodes have registered, because the node cannot
   know how the client would reach them.
 

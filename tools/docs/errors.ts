@@ -1,4 +1,4 @@
-// Generates docs/errors.md from the protocol's error table.
+// Generates docs/reference/errors.md from the protocol's error table.
 
 import { nextSteps } from "@blumfeld/client/base/next-steps.ts";
 import { errorRows } from "@blumfeld/core/protocol";

@@ -1,4 +1,4 @@
-// Generates docs/ksql/functions.md from the table of ksqlDB's built-in functions.
+// Generates docs/reference/ksql-functions.md from the table of ksqlDB's built-in functions.
 import type { Category, Definition } from "@blumfeld/ksql/functions/base/definition.ts";
 import { callText, patternText } from "@blumfeld/ksql/functions/base/signature.ts";
 import { builtInFunctions } from "@blumfeld/ksql/functions/built-in.ts";
@@ -12,7 +12,7 @@ const opening = `# Functions of ksqlDB
 Use this page to look up a built-in function of ksqlDB.
 
 \`npm run codegen\` generates this page from the table of the built-in functions. \`SHOW FUNCTIONS\` and \`DESCRIBE FUNCTION\` print
-the same descriptions. You can [add your own functions](user-functions.md).
+the same descriptions. You can [add your own functions](../sql/ksql/user-functions.md).
 
 - A function returns null if an argument is null, unless its description says otherwise.
 - A function that fails for a row returns null, and the error goes to the processing log. So

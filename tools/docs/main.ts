@@ -25,24 +25,24 @@ const documents: Readonly<Record<string, string>> = {
   ...dashboardDocuments(),
   ...measuredDocuments(),
   "../testing/README.md": testingReadme(root),
-  "compatibility.md": compatibilityDocument(root),
-  "configuration.md": configurationDocument(),
-  "errors.md": errorsDocument(),
-  "ksql/functions.md": ksqlFunctionsDocument(),
-  "metrics.md": metricsDocument(root),
-  "request-fields.md": await requestFieldsDocument(),
-  "services.md": await servicesDocument(),
-  "sql/functions.md": sqlFunctionsDocument(),
-  "sql/options.md": await sqlOptionsDocument(),
-  "stored-state.md": storedStateDocument(root),
+  "reference/compatibility.md": compatibilityDocument(root),
+  "reference/configuration.md": configurationDocument(),
+  "reference/errors.md": errorsDocument(),
+  "reference/ksql-functions.md": ksqlFunctionsDocument(),
+  "reference/metrics.md": metricsDocument(root),
+  "reference/request-fields.md": await requestFieldsDocument(),
+  "reference/services.md": await servicesDocument(),
+  "reference/sql-functions.md": sqlFunctionsDocument(),
+  "reference/sql-options.md": await sqlOptionsDocument(),
+  "reference/stored-state.md": storedStateDocument(root),
 };
 
 const wrong = Object.entries(documents).filter(([name, text]) => {
   const path = join(docs, name);
   return !existsSync(path) || readFileSync(path, "utf8") !== text;
 });
-const ofRemovedCommands = readdirSync(join(docs, "cli"))
-  .map((file) => `cli/${file}`)
+const ofRemovedCommands = readdirSync(join(docs, "reference", "cli"))
+  .map((file) => `reference/cli/${file}`)
   .filter((name) => !(name in documents));
 const changed = [...wrong.map(([name]) => name), ...ofRemovedCommands];
 if (process.argv.includes("--check")) {

@@ -1,4 +1,4 @@
-// Generates docs/metrics.md from the source files that create metrics, where names and descriptions are string literals.
+// Generates docs/reference/metrics.md from the source files that create metrics, where names and descriptions are string literals.
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 

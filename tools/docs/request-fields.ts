@@ -1,4 +1,4 @@
-// Generates docs/request-fields.md from the lists in testing/support/request-fields/lists.
+// Generates docs/reference/request-fields.md from the lists in testing/support/request-fields/lists.
 
 import { readdirSync } from "node:fs";
 import { sum } from "@blumfeld/core/base";

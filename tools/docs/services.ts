@@ -1,4 +1,4 @@
-// Generates docs/services.md from the services' tables of settings.
+// Generates docs/reference/services.md from the services' tables of settings.
 
 import { serviceTable } from "@blumfeld/cli/services/service-table.ts";
 import type { ServiceDefinitions } from "@blumfeld/service";
@@ -10,7 +10,7 @@ const opening = `# Settings of services
 This page lists the settings of the Schema Registry, Kafka Connect and the other services. Their names and meanings are those
 of the products that they replace, so existing properties files work unchanged. \`npm run codegen\` generates this page.
 
-\`blum start --with NAME\` starts a service [together with a broker](with-services.md). \`blum NAME start --config FILE\` starts
+\`blum start --with NAME\` starts a service [together with a broker](../run/with-services.md). \`blum NAME start --config FILE\` starts
 it alone, for any Kafka cluster.
 
 The option \`--set name=value\` overrides an environment variable, which overrides the file. \`blum start\` takes \`--set NAME.setting=value\`.
@@ -18,7 +18,7 @@ Values may have placeholders, such as \`\${file:/run/secrets/login:password}\`, 
 service uses (\`bootstrap.servers\`, \`security.protocol\`, \`sasl.…\`, \`ssl.…\`) may need a prefix, which the service's section below gives.
 `;
 
-const versions = "Each address serves HTTP/1.1 and HTTP/2 ([how, and with which limits](design/service.md#http2)).";
+const versions = "Each address serves HTTP/1.1 and HTTP/2 ([how, and with which limits](../internals/design/service.md#http2)).";
 
 function table(definitions: ServiceDefinitions): string {
   const lines = Object.entries(definitions).map(([name, definition]) => {

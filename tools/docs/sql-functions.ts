@@ -1,4 +1,4 @@
-// Generates docs/sql/functions.md from the tables of SQL's built-in functions.
+// Generates docs/reference/sql-functions.md from the tables of SQL's built-in functions.
 import { aggregates } from "@blumfeld/sql/functions/aggregates/index.ts";
 import type { FunctionGroup } from "@blumfeld/sql/functions/base/definition.ts";
 import { functions } from "@blumfeld/sql/functions/index.ts";

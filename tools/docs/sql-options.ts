@@ -1,4 +1,4 @@
-// Generates docs/sql/options.md. SQL's connectors, formats and sessions have no tables of options, so the page is made
+// Generates docs/reference/sql-options.md. SQL's connectors, formats and sessions have no tables of options, so the page is made
 // from the lines of tools/surface, which records what they ask for.
 import { connectors } from "@blumfeld/connectors";
 import type { ConnectedTable } from "@blumfeld/sql/connectors/connector.ts";
@@ -51,10 +51,10 @@ export async function sqlOptionsDocument(): Promise<string> {
     ...sections("connector"),
     "## Formats",
     "Write a format's options after its name, as in `'csv.field-delimiter' = ';'` or `'key.json.ignore-parse-errors' = 'true'`.\n" +
-      "[Files and formats](files.md#formats) explains them.",
+      "[Files and formats](../sql/files.md#formats) explains them.",
     ...sections("format"),
     "## Settings of a session",
-    "Set them with `SET 'name' = 'value';` or `blum sql -s name=value`. [Jobs](jobs.md) explains those for checkpoints,\n" +
+    "Set them with `SET 'name' = 'value';` or `blum sql -s name=value`. [Jobs](../sql/jobs.md) explains those for checkpoints,\n" +
       "restarts and state. `blum sql` runs statements from its command line in batch mode unless you set another mode.",
     "If one of them is an `INSERT`, or if a gateway runs them, the default for all of them is streaming mode.",
     table("setting", after(await sqlSettingLines(), "sql setting "), new Map()),
@@ -79,7 +79,7 @@ function section(kind: "connector" | "format", name: string, lines: readonly str
   const none = guide === undefined ? "It has no options." : "";
   return [
     `### ${name}`,
-    guide === undefined ? "" : `See [how it works](${guide}).`,
+    guide === undefined ? "" : `See [how it works](../sql/${guide}).`,
     options.length === 0 ? none : table("option", options, withoutEffect(kind, name)),
     metadata.length === 0 ? "" : `Metadata columns: ${listed(metadata)}.`,
   ];

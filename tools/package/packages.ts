@@ -82,7 +82,7 @@ export const publishedEntries = (): string[] => publishedPackages.flatMap(({ ent
 
 /**
  * The package koffi is needed for Kerberos logins, which load it on first use (docs/decisions/0009), and to lock the directories of logs and of streams
- * applications (docs/design/log.md). It also speeds up decompression (docs/decisions/0041).
+ * applications (docs/internals/design/log.md). It also speeds up decompression (docs/decisions/0041).
  */
 const koffi = { koffi: "^3.3.4" };
 

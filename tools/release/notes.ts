@@ -43,7 +43,7 @@ export function notesOf(version: string, added: readonly string[], changes: Read
   const sections = [...news, ...changes]
     .filter(([, lines]) => lines.length > 0)
     .map(([title, lines]) => `### ${title}\n\n${lines.map((line) => `- ${line}\n`).join("")}`);
-  return [`## ${version}\n\nBefore you upgrade, read docs/upgrading.md.\n`, ...sections].join("\n");
+  return [`## ${version}\n\nBefore you upgrade, read docs/run/upgrading.md.\n`, ...sections].join("\n");
 }
 
 /** The section of CHANGELOG.md for this version; null if there is none. */

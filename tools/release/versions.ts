@@ -45,7 +45,7 @@ export function setVersion(root: string, next: string): void {
   edit("core/base/version.ts", (text) => text.replace(`"${current}"`, `"${next}"`));
   edit("deploy/helm/blumfeld/Chart.yaml", (text) => text.replaceAll(/^(version|appVersion): .*/gm, `$1: ${next}`));
   edit("deploy/kubernetes/blumfeld.yaml", (text) => text.replaceAll(`blumfeld:${current}`, `blumfeld:${next}`));
-  edit("docs/fixtures.md", (text) => text.replaceAll(current, next));
+  edit("docs/apps/fixtures.md", (text) => text.replaceAll(current, next));
   const tarball = new RegExp(`(?<=packages/blumfeld-[a-z-]*)${current.replaceAll(".", "\\.")}(?=\\.tgz)`, "g");
   const pages = execFileSync("git", ["grep", "-lF", `${current}.tgz`, "--", "*.md"], { cwd: root, encoding: "utf8" });
   for (const page of pages.trim().split("\n")) edit(page, (text) => text.replace(tarball, next));

@@ -75,6 +75,6 @@ function folderPage(root: string, path: string): string {
 }
 
 /** Whether a page of the site is for users. The others are reached by links, but not by the sidebar or the search. */
-export const isForUsers = (page: string): boolean => !/^(source\/|design\/|decisions\/|architecture\.md$)/.test(page);
+export const isForUsers = (page: string): boolean => !/^(source|internals|decisions)\//.test(page);
 
 export const titleOf = (markdown: string): string => /^# (.*)/m.exec(markdown)?.[1]?.replaceAll("`", "") ?? "";

@@ -27,7 +27,7 @@ export function referencePages(root: string): Map<string, string> {
     options: ts.convertCompilerOptionsFromJson(config.compilerOptions, root).options,
   });
   const reference = new Reference(program, root);
-  return new Map(publishedPackages.map((each) => [`docs/reference/${pageOf(each)}`, reference.page(each)]));
+  return new Map(publishedPackages.map((each) => [`docs/reference/packages/${pageOf(each)}`, reference.page(each)]));
 }
 
 const pageOf = ({ name }: PublishedPackage): string => `${name.replace("@blumfeld/", "")}.md`;

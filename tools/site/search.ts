@@ -6,10 +6,10 @@ import { pathToFileURL } from "node:url";
 
 /** The page that must be the first result of each search. */
 const guides: Readonly<Record<string, string>> = {
-  "consumer lag": "/diagnosis.html",
-  "replace a disk": "/growing.html",
-  "repair a copy": "/verify.html",
-  "secure a cluster": "/security.html",
+  "consumer lag": "/run/is-all-well.html",
+  "replace a disk": "/run/growing.html",
+  "repair a copy": "/data/verify.html",
+  "secure a cluster": "/run/security.html",
 };
 
 /** The options of VitePress's search box. */

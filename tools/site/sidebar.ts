@@ -10,13 +10,6 @@ export interface Item {
   readonly items?: readonly Item[];
 }
 
-/** The folders whose first page lies beside them. */
-const folders: Readonly<Record<string, string>> = {
-  "cli.md": "cli",
-  "packages.md": "reference",
-  "console.md": "console",
-};
-
 /** Every page for users is in it once. */
 export function sidebarOf(pages: ReadonlyMap<string, string>): Item[] {
   const left = new Set([...pages.keys()].filter((page) => page !== "index.md" && isForUsers(page)));
@@ -24,9 +17,10 @@ export function sidebarOf(pages: ReadonlyMap<string, string>): Item[] {
   function itemOf(page: string, text = titleOf(pages.get(page)!)): Item[] {
     if (!left.delete(page)) return [];
     const link = `/${page.replace(/(index)?\.md$/, "")}`;
-    const folder = page.endsWith("/index.md") ? dirname(page) : folders[page];
+    // The first page of a folder lies in it, or beside it with the folder's name.
+    const folder = page.endsWith("/index.md") ? dirname(page) : page.replace(/\.md$/, "");
     const linked = linksOf(pages.get(page)!).map(({ target }) => join(dirname(page), target));
-    const below = folder === undefined ? [] : [...linked, ...left].filter((each) => each.startsWith(`${folder}/`));
+    const below = [...linked, ...left].filter((each) => each.startsWith(`${folder}/`));
     const items = below.filter((each) => left.has(each)).flatMap((each) => itemOf(each));
     return [items.length === 0 ? { text, link } : { text, link, collapsed: true, items }];
   }

@@ -66,9 +66,9 @@ test("the sidebar has every page, also one to which nothing links", () => {
 
 test("the sidebar has no page for contributors, even if the front page links to it", () => {
   const root = folderWith({
-    "docs/README.md": "# Manual\n\n## Inside\n\n[Architecture](architecture.md) [Design](design)\n",
-    "docs/architecture.md": "# Architecture\n",
-    "docs/design/log.md": "# The log\n",
+    "docs/README.md": "# Manual\n\n## Inside\n\n[Architecture](internals/architecture.md) [Design](internals/design)\n",
+    "docs/internals/architecture.md": "# Architecture\n",
+    "docs/internals/design/log.md": "# The log\n",
     "docs/decisions/0001-bundles.md": "# Bundles\n",
   });
   expect(sidebarOf(collectPages(root, new Map()).pages)).toEqual([]);

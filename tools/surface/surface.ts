@@ -25,8 +25,8 @@ export async function surfaceOf(root: string): Promise<string[]> {
 export async function linesWithoutExports(root: string): Promise<string[]> {
   return [
     ...(await commandLines()),
-    ...tableRows(root, "docs/configuration.md").map((cells) => `setting ${cells.slice(0, 4).join(" | ")}`),
-    ...tableRows(root, "docs/metrics.md").map((cells) => `metric ${cells.slice(0, 2).join(" | ")}`),
+    ...tableRows(root, "docs/reference/configuration.md").map((cells) => `setting ${cells.slice(0, 4).join(" | ")}`),
+    ...tableRows(root, "docs/reference/metrics.md").map((cells) => `metric ${cells.slice(0, 2).join(" | ")}`),
     // A connector reports its metrics only while it is connected to a database, so their names come from the source.
     ...inSources(root, ["platform/connectors"], /"(blumfeld_cdc_[a-z_]+)"/g).map(
       (name) => `metric \`${name}\` | gauge`,

@@ -1,4 +1,4 @@
-// Lint rules for imports: the layers of docs/architecture.md, the order of packages in core, and which Node.js modules a layer may use.
+// Lint rules for imports: the layers of docs/internals/architecture.md, the order of packages in core, and which Node.js modules a layer may use.
 import { posix } from "node:path";
 import ts from "typescript";
 import { type Finding, isGenerated, isTest, isTypeScript, lineAt, type SourceFile } from "./finding.ts";

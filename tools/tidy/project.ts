@@ -15,13 +15,13 @@ export function projectFindings(files: readonly SourceFile[], facts: ProjectFact
     ...files.flatMap(({ path, text }) => (path.endsWith("/package-lock.json") ? lockFindings(path, text) : [])),
     ...readmeFindings(findFileText("README.md")),
     ...documentedFindings(
-      "docs/configuration.md",
-      findFileText("docs/configuration.md"),
+      "docs/reference/configuration.md",
+      findFileText("docs/reference/configuration.md"),
       "setting",
       facts.settingNames,
     ),
-    ...documentedFindings("docs/errors.md", findFileText("docs/errors.md"), "error", facts.errorNames),
-    ...documentedFindings("docs/metrics.md", findFileText("docs/metrics.md"), "metric", metricNames(files)),
+    ...documentedFindings("docs/reference/errors.md", findFileText("docs/reference/errors.md"), "error", facts.errorNames),
+    ...documentedFindings("docs/reference/metrics.md", findFileText("docs/reference/metrics.md"), "metric", metricNames(files)),
   ];
 }
 

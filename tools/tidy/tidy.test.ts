@@ -119,9 +119,9 @@ test("the project: lock file, README, documents", () => {
   const files = [
     { path: "package-lock.json", text: '{\n"resolved": "https://registry.example/a.tgz"\n}' },
     { path: "README.md", text: "npm ci && npm test" },
-    { path: "docs/configuration.md", text: "`log.dirs`" },
-    { path: "docs/errors.md", text: "" },
-    { path: "docs/metrics.md", text: "`known_total`" },
+    { path: "docs/reference/configuration.md", text: "`log.dirs`" },
+    { path: "docs/reference/errors.md", text: "" },
+    { path: "docs/reference/metrics.md", text: "`known_total`" },
     { path: "broker/a.ts", text: 'meter.counter("known_total", "x"); meter.gauge(\n  "unknown_bytes", "x", read);' },
   ];
   const found = projectFindings(files, { settingNames: ["log.dirs", "node.id"], errorNames: [] }).map(
@@ -130,8 +130,8 @@ test("the project: lock file, README, documents", () => {
   expect(found).toEqual([
     expect.stringContaining("names a registry's host"),
     "README.md: lacks the command npm ci && npm start",
-    "docs/configuration.md: says nothing of the setting node.id",
-    "docs/metrics.md: says nothing of the metric unknown_bytes",
+    "docs/reference/configuration.md: says nothing of the setting node.id",
+    "docs/reference/metrics.md: says nothing of the metric unknown_bytes",
   ]);
 });
 

@@ -33,7 +33,7 @@ Examples:
   blum config alter cluster --set log.retention.ms=1d   for all brokers
   blum config alter broker 1 --unset max.connections
 
-Every setting: docs/configuration.md`;
+Every setting: docs/reference/configuration.md`;
 
 export function createConfigCommand(io: CliIo): Command {
   const config = new Command("config")

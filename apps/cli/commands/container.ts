@@ -16,7 +16,7 @@ Examples:
   blum container run --with all --services-host 0.0.0.0    a node with all services
   blum container health                                    exit code 0 if that node or service is ready
 
-docs/deployment/docker.md has the variables.`;
+docs/run/deployment/docker.md has the variables.`;
 
 const healthMsMax = 5_000;
 /** A health check carries no secret, and a certificate rarely names the loopback address. */

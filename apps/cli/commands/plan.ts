@@ -34,7 +34,7 @@ A file says what should be there:
   lake: { orders: { interval: 60 } }
 
 What it does not name is left alone, and the plan marks with ? what it has made earlier.
-docs/projects.md has the rest.`;
+docs/apps/projects.md has the rest.`;
 
 const fileHelp = "a YAML file, or a folder with a blum.yaml";
 

@@ -127,7 +127,7 @@ async function secureFolderOf(
   if (flags.config !== undefined)
     throw new CliFailure(
       "--secure creates its own settings",
-      "omit --config, or configure listeners as in docs/security.md",
+      "omit --config, or configure listeners as in docs/run/security.md",
       exitCode.usage,
     );
   const { openSecureFolder } = await import("../secure/secure-folder.ts");

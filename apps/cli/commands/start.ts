@@ -49,7 +49,7 @@ Examples:
   blum start --set log.retention.hours=24 --metrics :9400
 
 SIGTERM, closing the terminal and the first Ctrl+C stop cleanly; the second Ctrl+C stops at once.
-Every setting: docs/configuration.md`;
+Every setting: docs/reference/configuration.md`;
 
 /** The prefix of the console's settings in --set. */
 const consolePrefix = "console.";

@@ -13,7 +13,7 @@ Examples:
   blum console --read-only                             refuses every change
   blum console --set schema.registry.url=http://127.0.0.1:8081 --set blumfeld.connect.url=http://127.0.0.1:8083
 
-It listens on this machine only. docs/console.md tells how to give it to others.`;
+It listens on this machine only. docs/start/console.md tells how to give it to others.`;
 
 /**
  * Creates the command `blum console`, in which the word `start` may be left out. The environment variables

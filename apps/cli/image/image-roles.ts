@@ -38,7 +38,7 @@ const otherPrograms: readonly (readonly [variable: RegExp, program: string, next
   [
     /^(SCHEMA_REGISTRY_(HOST_NAME|LISTENERS|KAFKA_BROKERS)|CONNECT_(GROUP_ID|\w+_STORAGE_TOPIC)|(KSQL|KAFKA_REST)_LISTENERS)$/,
     "a service, but no variable names that service's brokers",
-    "add the variable that docs/deployment/docker.md lists under Services",
+    "add the variable that docs/run/deployment/docker.md lists under Services",
   ],
 ];
 

@@ -153,7 +153,7 @@ function refuseUnknownSecurity(
   const refusal = (culprits: readonly string[], lack: string): CliFailure =>
     new CliFailure(
       `the settings or variables for ${culprits.join(", ")} are unknown, and without them this node would ${lack}`,
-      "write them as docs/deployment/docker.md shows, or remove them if the node is meant to be open",
+      "write them as docs/run/deployment/docker.md shows, or remove them if the node is meant to be open",
       exitCode.usage,
     );
   const isOpen = node.shape.listeners.every(({ securityProtocol }) => securityProtocol === "PLAINTEXT");

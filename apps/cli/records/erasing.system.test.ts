@@ -1,11 +1,11 @@
-// Runs the commands of docs/erasing.md, with a millisecond in place of the hour until compaction.
+// Runs the commands of docs/run/erasing.md, with a millisecond in place of the hour until compaction.
 import { readFileSync } from "node:fs";
 import { hastenHousekeeping } from "@blumfeld/testing/support/eager-housekeeping.ts";
 import { runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
 import { startBroker } from "blumfeld";
 import { expect, onTestFinished, test } from "vitest";
 
-const page = readFileSync(new URL("../../../docs/erasing.md", import.meta.url), "utf8").replace("=3600000", "=1");
+const page = readFileSync(new URL("../../../docs/run/erasing.md", import.meta.url), "utf8").replace("=3600000", "=1");
 const step = /^\$ (?:echo '(.*)' \| )?blum (.*?)(?: \| grep (.*))?\n([^$`]*)/gm;
 
 test("the page erases one customer, and keeps the others' current data", async () => {

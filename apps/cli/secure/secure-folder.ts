@@ -60,7 +60,7 @@ export async function openSecureFolder(path: string, node: SecureNode, nowMs: nu
   if (isNew && node.hasData)
     throw new CliFailure(
       `the data directory was created without --secure: ${path} does not exist`,
-      "choose a new directory with --data, or configure listeners and users as in docs/security.md",
+      "choose a new directory with --data, or configure listeners and users as in docs/run/security.md",
     );
   makePrivateFolder(path);
   // The folder is often inside a program's repository. `git add .` must not add keys and passwords.

@@ -52,7 +52,7 @@ export interface RecordsRequest {
 export interface Filter {
   /** A text that the key, the value or a header has to contain. Upper and lower case matter only if the text has an upper-case letter. */
   readonly text?: string;
-  /** An expression such as `value.total > 100 && key == "a"`. See docs/console.md for the language. */
+  /** An expression such as `value.total > 100 && key == "a"`. See docs/start/console.md for the language. */
   readonly expression?: string;
   /** The exact key that a record must have, as base64; null: only records without a key. */
   readonly key?: string | null;

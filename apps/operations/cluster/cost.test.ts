@@ -1,4 +1,4 @@
-// The cost model against the table of docs/bucket-replication.md, which was calculated without it.
+// The cost model against the table of docs/run/bucket-replication.md, which was calculated without it.
 import { expect, test } from "vitest";
 import { defaultPrices, monthlyCost, type PartitionLoad, throughBucket } from "./cost.ts";
 

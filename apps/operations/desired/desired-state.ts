@@ -95,7 +95,7 @@ const fileBytesMax = 16 * mebibyte;
 /** Parses the YAML text. If it is not a valid desired state, throws an OperationFailure that says where in the file the problem is. */
 export function parseDesiredState(text: string, file: string): DesiredState {
   const fail = (problem: string): never => {
-    throw new OperationFailure(`${file}: ${problem}`, "docs/projects.md shows what such a file holds", {
+    throw new OperationFailure(`${file}: ${problem}`, "docs/apps/projects.md shows what such a file holds", {
       isInvalidInput: true,
     });
   };

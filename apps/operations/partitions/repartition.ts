@@ -1,5 +1,5 @@
 // Copies a topic to one with another number of partitions, exactly once and in each key's order, and moves its groups.
-// docs/design/partitions.md explains the steps.
+// docs/internals/design/partitions.md explains the steps.
 import { Admin, type ClientOptions, Producer, type TopicDescription } from "@blumfeld/client";
 import { sleep, sum, type Timers } from "@blumfeld/core/base";
 import type { PartitionerName } from "@blumfeld/core/protocol";

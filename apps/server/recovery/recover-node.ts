@@ -1,4 +1,4 @@
-// Recovers a cluster or its stray folders from the disks of one stopped node. docs/recovery.md describes the cases.
+// Recovers a cluster or its stray folders from the disks of one stopped node. docs/run/recovery.md describes the cases.
 import type { Clock, Disk, DiskLock, Random } from "@blumfeld/core/base";
 import type { BrokerSettings } from "@blumfeld/core/model/settings";
 import { metadataLogFolder, newLineage, writeQuorumState, writeSnapshotNow } from "@blumfeld/core/quorum";

@@ -1,5 +1,5 @@
 // Keeps each key's order when a topic gets more partitions: a record of an added partition is fetched only when the group
-// is done with what the earlier partitions, its parents, had before it. docs/design/partitions.md has the reasons.
+// is done with what the earlier partitions, its parents, had before it. docs/internals/design/partitions.md has the reasons.
 
 import { groupByTopic, sleep, type Uuid } from "@blumfeld/core/base";
 import {

@@ -1,4 +1,4 @@
-// Which settings have an effect in Blumfeld. For each setting that is accepted but has no effect, the table gives the reason, which docs/configuration.md and
+// Which settings have an effect in Blumfeld. For each setting that is accepted but has no effect, the table gives the reason, which docs/reference/configuration.md and
 // `blum config describe` show. Some settings will never have an effect, because what they configure (a thread pool, JMX) does not exist in Blumfeld. A test
 // checks that the code reads every name below.
 
@@ -432,7 +432,7 @@ const reasons: readonly (readonly [pattern: RegExp, reason: ActedOn])[] = [
     /^remote\.log\.storage\.manager\.class/,
     {
       kind: "not-applicable",
-      why: "the settings that begin with rsm.config. select the storage (docs/tiered-storage.md)",
+      why: "the settings that begin with rsm.config. select the storage (docs/run/tiered-storage.md)",
     },
   ],
   [

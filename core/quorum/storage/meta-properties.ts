@@ -19,7 +19,7 @@ export type MetaPropertiesOutcome =
   | { readonly kind: "damaged"; readonly problem: string; readonly nextStep: string };
 
 const zooKeeperStep =
-  "A broker with ZooKeeper wrote this directory, and its topics are known only to ZooKeeper. If the records are not needed, start with an empty directory. Otherwise migrate the cluster to KRaft with Apache Kafka 3.9 first, or copy it while it runs, as docs/upgrading.md describes";
+  "A broker with ZooKeeper wrote this directory, and its topics are known only to ZooKeeper. If the records are not needed, start with an empty directory. Otherwise migrate the cluster to KRaft with Apache Kafka 3.9 first, or copy it while it runs, as docs/run/upgrading.md describes";
 
 export function parseMetaProperties(bytes: Uint8Array): MetaPropertiesOutcome {
   const pairs = new Map(parseProperties(bytes).map(({ name, value }) => [name, value]));

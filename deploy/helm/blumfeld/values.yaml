@@ -1,4 +1,4 @@
-# docs/deployment/kubernetes.md explains these values.
+# docs/run/deployment/kubernetes.md explains these values.
 image:
   # Build deploy/docker/Dockerfile, and push it to a registry that the cluster can reach.
   repository: blumfeld
@@ -125,7 +125,7 @@ services:
 
 serviceDefaults:
   replicas: 1
-  # The settings of docs/services.md. They override the chart's.
+  # The settings of docs/reference/services.md. They override the chart's.
   settings: {}
   serviceType: ClusterIP
   serviceAnnotations: {}

@@ -1,5 +1,5 @@
 // The code that all connectors for change data capture share. The connector for a database reads tables, rows and changes, and hands them over in the form of
-// table.ts; this folder makes records of them as Debezium would. docs/design/change-data-capture.md shows how the parts fit together.
+// table.ts; this folder makes records of them as Debezium would. docs/internals/design/change-data-capture.md shows how the parts fit together.
 export * from "./choice/column-rules.ts";
 export * from "./choice/key-choice.ts";
 export * from "./choice/patterns.ts";

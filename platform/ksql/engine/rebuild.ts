@@ -1,5 +1,5 @@
 // Prepares a change that the state of a query does not allow: a new query reads the retained input beside the old one,
-// and takes its place when it has caught up. docs/design/ksql.md describes the steps.
+// and takes its place when it has caught up. docs/internals/design/ksql.md describes the steps.
 import { assert, sum } from "@blumfeld/core/base";
 import { refusal } from "../base/errors.ts";
 import { querySettingsOf } from "../base/query-settings.ts";

@@ -51,7 +51,7 @@ function ksqlTypeOf(type: SqlType, name: string): SqlType {
   if (type.kind === "TIME") return timeType;
   if (type.kind === "TIMESTAMP" && type.precision === 3) return timestampType;
   if (sharedKinds.has(type.kind)) return orNull(type);
-  throw unusable(name, `it has no type ${sqlTypeText(orNull(type))}; docs/ksql/user-functions.md lists the types`);
+  throw unusable(name, `it has no type ${sqlTypeText(orNull(type))}; docs/sql/ksql/user-functions.md lists the types`);
 }
 
 /** SQL checks a call once, with columns of the declared types. Errors get the place of the real call later. */

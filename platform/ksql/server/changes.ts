@@ -36,7 +36,7 @@ const leftoverRetriesMax = 40;
 
 /**
  * Carries out the statements that change the catalog. Servers do not lock the command topic, so a change that another
- * server overtakes is prepared again on the new catalog (see docs/design/ksql.md).
+ * server overtakes is prepared again on the new catalog (see docs/internals/design/ksql.md).
  */
 export class Changes {
   readonly #parts: ServerParts;

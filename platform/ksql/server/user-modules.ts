@@ -16,7 +16,7 @@ export function functionsIn(folder: string, warn: (message: string) => void): Fu
     .sort();
   for (const name of files.filter((each) => each.endsWith(".jar")))
     warn(
-      `${name} is not loaded, because this server runs no Java; docs/ksql/user-functions.md shows how to write its functions`,
+      `${name} is not loaded, because this server runs no Java; docs/sql/ksql/user-functions.md shows how to write its functions`,
     );
   const modules = files.filter((name) => /\.[cm]?[jt]s$/.test(name) && !/\.(d|test)\.[cm]?[jt]s$/.test(name));
   return functionsWith(modules.map((name) => loadModule(resolve(folder, name))));

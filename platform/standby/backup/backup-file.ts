@@ -1,4 +1,4 @@
-// The format of a backup's files. docs/design/backup-files.md describes their bytes.
+// The format of a backup's files. docs/internals/design/backup-files.md describes their bytes.
 //
 // A backup has *generations*: folders of numbered files, each beginning with a full copy of the cluster. A file has a
 // header, followed by *chunks*, each with record batches of one partition.

@@ -96,7 +96,7 @@ test("hashes and keys stay out of plain backups and connections, and a restore r
   expect(problemLines(plain.omitted)).toMatchInlineSnapshot(`
     [
       "doubtful users: The users admin, ana, app are not in the backup: password hashes come only from Blumfeld 0.5 or later, over TLS and for an administrator, and a backup of them needs a passphrase. [blum user set NAME]",
-      "doubtful secrets-key: The key of the secrets pay-db (secrets.key) was not found in the backup. Work that uses them fails without it. [copy that file yourself, or name it with --secrets-key-file; a backup needs a passphrase to keep it (docs/secrets.md)]",
+      "doubtful secrets-key: The key of the secrets pay-db (secrets.key) was not found in the backup. Work that uses them fails without it. [copy that file yourself, or name it with --secrets-key-file; a backup needs a passphrase to keep it (docs/run/secrets.md)]",
       "doubtful tokens: The delegation tokens of User:admin are valid only in the cluster that has issued them. [create new ones in the other cluster; connectors and jobs do that themselves]",
       "doubtful certificates: The brokers' certificates and the clients' login files are not in the backup. [keep a copy; a backup with a passphrase has those of --secure]",
     ]

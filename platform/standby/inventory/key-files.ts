@@ -92,7 +92,7 @@ export async function secretsWithoutKey(cluster: Cluster, texts: KeyTexts, place
   if (locked.length === 0) return [];
   const text = `The key of ${locked.join(" and of ")} (secrets.key) was not found in ${place}. Work that uses them fails without it.`;
   const repair =
-    "copy that file yourself, or name it with --secrets-key-file; a backup needs a passphrase to keep it (docs/secrets.md)";
+    "copy that file yourself, or name it with --secrets-key-file; a backup needs a passphrase to keep it (docs/run/secrets.md)";
   return [{ subject: "secrets-key", kind: "doubtful", text, repair }];
 }
 

@@ -37,7 +37,7 @@ test("what has no row is named", () => {
 });
 
 test("the manual has each row under its heading", () => {
-  const page = readFileSync(new URL("../../../docs/stored-state.md", import.meta.url), "utf8");
+  const page = readFileSync(new URL("../../../docs/reference/stored-state.md", import.meta.url), "utf8");
   const [, copied, rebuilt, local] = page.split("\n## ");
   for (const { data, fate, format, how, where } of inventory)
     expect({ copied, rebuilt, local }[fate]).toContain(`| ${data} | ${where} | ${format} | ${how} |`);

@@ -1,5 +1,5 @@
 // The inventory: every kind of stored state, and what becomes of it in a backup or a standby. Backup, restore, standby
-// and drill walk the rows' `kinds` in this order, and docs/stored-state.md gets its tables from here.
+// and drill walk the rows' `kinds` in this order, and docs/reference/stored-state.md gets its tables from here.
 import { aclKind } from "./acl-kind.ts";
 import { balancerKind } from "./balancer-kind.ts";
 import type { ItemKind } from "./kind.ts";
@@ -79,14 +79,14 @@ export const inventory: readonly InventoryRow[] = [
     records: recordTypes("Topic RemoveTopic Partition"),
   },
   {
-    data: "the columns, keys and formats of [live tables](sql/live-tables.md)",
+    data: "the columns, keys and formats of [live tables](../sql/live-tables.md)",
     where: "the topic settings `blumfeld.table` and `blumfeld.table.read.as`",
     format: own,
     fate: "copied",
     how: "with their topics",
   },
   {
-    data: "when [partitions were added](partitions.md) to a topic, and the [project](projects.md) that has made it",
+    data: "when [partitions were added](../run/partitions.md) to a topic, and the [project](../apps/projects.md) that has made it",
     where: "the topic settings `blumfeld.growth` and `blumfeld.project`",
     format: own,
     fate: "copied",
@@ -111,7 +111,7 @@ export const inventory: readonly InventoryRow[] = [
     topics: ["_balancer"],
   },
   {
-    data: "[secrets](secrets.md)",
+    data: "[secrets](../run/secrets.md)",
     where: "`_secrets`",
     format: own,
     fate: "copied",
@@ -159,7 +159,7 @@ export const inventory: readonly InventoryRow[] = [
     topics: ["mm2-*.internal", "*.checkpoints.internal", "heartbeats"],
   },
   {
-    data: "the progress of [`blum topic repartition`](partitions.md#repartition)",
+    data: "the progress of [`blum topic repartition`](../run/partitions.md#repartition)",
     where: "`TARGET.repartitioning`",
     format: own,
     fate: "copied",
@@ -179,7 +179,7 @@ export const inventory: readonly InventoryRow[] = [
     where: "the catalog's `warehouse`",
     format: "Apache Iceberg's, version 2",
     fate: "copied",
-    how: "if the warehouse is a local folder; a bucket stays where it is ([lake](lake.md))",
+    how: "if the warehouse is a local folder; a bucket stays where it is ([lake](../data/lake.md))",
     topics: ["__lake_files"],
     files: ["DATA-services/*/lake/*"],
   },
@@ -194,7 +194,7 @@ export const inventory: readonly InventoryRow[] = [
   {
     data: "ksqlDB's statements and notices",
     where: "`_confluent-ksql-ID_blumfeld_commands` and `\u2026_notices`",
-    format: "Blumfeld's; [`blum ksql import`](ksql/moving.md) reads ksqlDB's",
+    format: "Blumfeld's; [`blum ksql import`](../sql/ksql/moving.md) reads ksqlDB's",
     fate: "copied",
     how: asTopics,
     topics: ["_confluent-ksql-*_blumfeld_commands", "_confluent-ksql-*_blumfeld_notices"],
@@ -264,7 +264,7 @@ export const inventory: readonly InventoryRow[] = [
     files: ["DATA-secure/broker.pem"],
   },
   {
-    data: "[reserved space](durability.md#full-disks), locks, the directory's last path, and the services' last ports and paths",
+    data: "[reserved space](../limits/durability.md#full-disks), locks, the directory's last path, and the services' last ports and paths",
     where: "`disk-reserve` and others in a data directory, `DATA-services`",
     format: "Blumfeld's; Apache Kafka ignores them",
     fate: "rebuilt",
@@ -297,7 +297,7 @@ export const inventory: readonly InventoryRow[] = [
     records: recordTypes("ProducerIds"),
   },
   {
-    data: "brokers, also those of [`--cores`](growing.md#a-broker-for-each-core), and the places of replicas",
+    data: "brokers, also those of [`--cores`](../run/growing.md#a-broker-for-each-core), and the places of replicas",
     where: "the metadata log, `meta.properties`, `DIR-core-N`",
     format: kafka,
     fate: "local",
@@ -328,7 +328,7 @@ export const inventory: readonly InventoryRow[] = [
     ),
   },
   {
-    data: "what a node knows about [damage](damage.md), and the old bytes of repaired metadata",
+    data: "what a node knows about [damage](../run/damage.md), and the old bytes of repaired metadata",
     where:
       "`log-inventory`, `scrub-checkpoint` and `*.sealed` in a data directory; `*.damage.deleted`, `*.removals.deleted`, `quorum-committed` and `*.damaged` in its folders",
     format: "Blumfeld's; Apache Kafka ignores or removes them",
@@ -344,7 +344,7 @@ export const inventory: readonly InventoryRow[] = [
     ],
   },
   {
-    data: "[who owns the bucket](tiered-storage.md#a-bucket-has-one-owner)",
+    data: "[who owns the bucket](../run/tiered-storage.md#a-bucket-has-one-owner)",
     where: "`owners/` in the bucket, and `bucket-owner.json` in the data directories",
     format: "Blumfeld's; Apache Kafka ignores both",
     fate: "local",

@@ -24,7 +24,7 @@ test(
   [
     "{"users":[["a",""],["b",""]],"group-settings":[],"client-metrics":[],"cluster-settings":[],"balancer":[]}",
     "doubtful users: The users a, b are not in the backup: password hashes come only from Blumfeld 0.5 or later, over TLS and for an administrator, and a backup of them needs a passphrase. [blum user set NAME]",
-    "doubtful secrets-key: The key of 2 SQL jobs or catalogs with passwords (secrets.key) was not found in the backup. Work that uses them fails without it. [copy that file yourself, or name it with --secrets-key-file; a backup needs a passphrase to keep it (docs/secrets.md)]",
+    "doubtful secrets-key: The key of 2 SQL jobs or catalogs with passwords (secrets.key) was not found in the backup. Work that uses them fails without it. [copy that file yourself, or name it with --secrets-key-file; a backup needs a passphrase to keep it (docs/run/secrets.md)]",
     "doubtful quotas: The quotas are not in the backup, because they cannot be read (TOPIC_AUTHORIZATION_FAILED). [run the backup as an administrator]",
     "doubtful checkpoints: The checkpoints of SQL jobs in /a, /b are not copied. A job continues only while that place still has its checkpoint. [let the other cluster's gateways reach it; sql-gateway.checkpoints.retention.ms keeps older ones]",
     "doubtful tokens: The delegation tokens of a are valid only in the cluster that has issued them. [create new ones in the other cluster; connectors and jobs do that themselves]",

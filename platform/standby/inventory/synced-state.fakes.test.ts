@@ -148,7 +148,7 @@ test(
   [
     "problem users: The users app are not copied: password hashes come only from Blumfeld 0.5 or later, over TLS and for an administrator, and a backup of them needs a passphrase. [blum user set NAME]",
     "warning SQL jobs: The checkpoints of SQL jobs in /far are not copied. A job continues only while that place still has its checkpoint. [let the other cluster's gateways reach it; sql-gateway.checkpoints.retention.ms keeps older ones]",
-    "warning secrets: The key of 1 SQL job or catalog with passwords (secrets.key) was not found in the standby. Work that uses them fails without it. [copy that file yourself, or name it with --secrets-key-file; a backup needs a passphrase to keep it (docs/secrets.md)]",
+    "warning secrets: The key of 1 SQL job or catalog with passwords (secrets.key) was not found in the standby. Work that uses them fails without it. [copy that file yourself, or name it with --secrets-key-file; a backup needs a passphrase to keep it (docs/run/secrets.md)]",
     "ok users: The standby has the source's users, but their passwords cannot be compared.",
     "ok users: The standby has the source's users.",
     "warning certificates: Clients with the source's ca.pem do not trust the standby. [give them the standby's]",

@@ -1,4 +1,4 @@
-// Decides which committed transactions a restore takes, so that none is torn. docs/design/standby.md has the proofs.
+// Decides which committed transactions a restore takes, so that none is torn. docs/internals/design/standby.md has the proofs.
 //
 // The logs do not say which commit markers in different partitions belong to one transaction. So each producer's
 // *parts* (what one transaction has written to one partition) are sorted by the times of their markers, and are *cut*

@@ -1,4 +1,4 @@
-// Encrypts the files of another store with a passphrase. docs/design/backup-files.md describes their bytes.
+// Encrypts the files of another store with a passphrase. docs/internals/design/backup-files.md describes their bytes.
 //
 // scrypt turns the passphrase into the backup's key, and HKDF turns that into a key for each file, which depends on the
 // file's name and length. A file is a *preamble* and *segments* in AES-256-GCM, so its beginning can be read alone.

@@ -1,4 +1,4 @@
-// The engine under Kafka Streams' DSL: pure and synchronous. docs/design/streams.md tells how its parts fit.
+// The engine under Kafka Streams' DSL: pure and synchronous. docs/internals/design/streams.md tells how its parts fit.
 
 export { type AggregateOptions, AggregateRecords, type AggregateStep, AggregateTable } from "./aggregate.ts";
 export { comparableKey, viewBeforeChanges } from "./changes-under-way.ts";

@@ -76,7 +76,7 @@ export const usage = `npm run check -- bench [MEASURE…] [options]
   --broker COMMAND  start our broker by this command line, {props} being its properties file. For a profile:
                     --broker 'node --cpu-prof --cpu-prof-dir=DIRECTORY bin/blum start --config {props}'
   --blum PATH       only with pipeline: measure the program bin/blum of another built checkout
-  --write           store each measure when it ends, and update the figures of docs/performance.md and README.md
+  --write           store each measure when it ends, and update the figures of docs/reference/performance.md and README.md
   --json            the machine and the rows, for a program`;
 
 export type Options = {

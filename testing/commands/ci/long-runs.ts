@@ -348,7 +348,7 @@ export const longRuns: readonly LongRun[] = [
   },
   {
     name: "tutorials",
-    folders: ["docs/tutorials", "testing/suites/tutorials"],
+    folders: ["docs/start/tutorials", "testing/suites/tutorials"],
     sources: ["testing/commands/examples"],
     isAlone: true,
     isForRelease: true,
@@ -356,7 +356,7 @@ export const longRuns: readonly LongRun[] = [
   },
   {
     name: "languages",
-    folders: ["docs/languages"],
+    folders: ["docs/apps/languages"],
     sources: ["testing/commands/examples"],
     isAlone: true,
     isForRelease: true,

@@ -39,6 +39,6 @@ export const foldersBySuite: Readonly<Record<string, readonly string[]>> = {
   teams: ["apps/operations/access", "platform/catalog", "platform/service/secrets"],
   tiering: ["core/tiering", "broker/tiering", "broker/bucket", "host/remote"],
   transcripts: ["broker/handlers", "core/protocol"],
-  tutorials: ["docs/tutorials", "examples/shop", "apps/cli", "apps/terminal"],
+  tutorials: ["docs/start", "examples/shop", "apps/cli", "apps/terminal"],
   types: ["platform/connect/registry", "platform/connectors", "platform/schemas"],
 };

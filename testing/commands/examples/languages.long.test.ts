@@ -1,4 +1,4 @@
-// Follows each page of docs/languages whose toolchain this machine has, and names the pages that it has not run.
+// Follows each page of docs/apps/languages whose toolchain this machine has, and names the pages that it has not run.
 import { mkdtempSync, readdirSync, readFileSync } from "node:fs";
 import { homedir, tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
@@ -7,7 +7,7 @@ import { Reader } from "../../suites/tutorials/reader.ts";
 import { cacheDir, inTurn, projectDir } from "../compat/runner/cache.ts";
 import { run } from "../compat/runner/process.ts";
 
-const pagesDir = join(projectDir, "docs/languages");
+const pagesDir = join(projectDir, "docs/apps/languages");
 
 /** For each page, a command that succeeds if its toolchain is installed. */
 const toolchains: Readonly<Record<string, readonly [string, ...string[]]>> = {
@@ -36,13 +36,13 @@ const variables = {
   DOTNET_NOLOGO: "1",
 };
 
-test.for(readdirSync(pagesDir))("docs/languages/%s", { timeout: 1_200_000 }, async (page, { skip }) => {
+test.for(readdirSync(pagesDir))("docs/apps/languages/%s", { timeout: 1_200_000 }, async (page, { skip }) => {
   const toolchain = toolchains[page];
   if (toolchain === undefined) throw new Error(`${page} has no toolchain; add it to this file's table`);
   const [program, ...args] = toolchain;
   if ((await run(program, args)).code !== 0) {
     // The reporter only counts skipped tests.
-    process.stderr.write(`not run: docs/languages/${page}, because \`${toolchain.join(" ")}\` fails here\n`);
+    process.stderr.write(`not run: docs/apps/languages/${page}, because \`${toolchain.join(" ")}\` fails here\n`);
     skip();
   }
   await using reader = await Reader.begin({}, variables, mkdtempSync(join(tmpdir(), "blumfeld-language-")));

@@ -1,4 +1,4 @@
-// Runs pages of docs/tutorials with the real OpenSearch and the real Apache Kafka.
+// Runs pages of docs/start/tutorials with the real OpenSearch and the real Apache Kafka.
 import { test } from "vitest";
 import {
   followAllInARow,

@@ -20,7 +20,7 @@ const usage = `npm run check -- flood [KIND…]
   --json           rows for a program
 `;
 
-/** The kinds of hostile connections. Section 1 of docs/design/hostile-inputs.md describes them. */
+/** The kinds of hostile connections. Section 1 of docs/internals/design/hostile-inputs.md describes them. */
 const floods = [
   { kind: "idle", count: 20_000, says: "idle connections" },
   { kind: "slow-senders", count: 10_000, says: "senders of one byte in 10 s" },

@@ -1,4 +1,4 @@
-// npm run check -- sim: runs the simulations, or tests them with planted bugs. See docs/design/simulation.md.
+// npm run check -- sim: runs the simulations, or tests them with planted bugs. See docs/internals/design/simulation.md.
 import { runSeededCommand } from "../seeded/command.ts";
 import { runPlantedCommand } from "./planted/command.ts";
 

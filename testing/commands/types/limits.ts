@@ -1,4 +1,4 @@
-// The combinations in which a value does not arrive as it was. Each has its row in docs/connect/types.md.
+// The combinations in which a value does not arrive as it was. Each has its row in docs/data/connect/types.md.
 import type { Result, Way } from "./check.ts";
 
 export interface Limit {

@@ -1,4 +1,4 @@
-// npm run check -- types: every column type through every source, converter and sink. See docs/connect/types.md.
+// npm run check -- types: every column type through every source, converter and sink. See docs/data/connect/types.md.
 import { readCommandLine } from "../../support/command-line.ts";
 import { checkTypes } from "./check.ts";
 import { faultsOf, limitOf } from "./limits.ts";

@@ -82,7 +82,7 @@ export class World implements AsyncDisposable {
 
   /** Releases up to 0.4 do not say up to when an output is complete. */
   get reportsFreshness(): boolean {
-    return existsSync(join(this.machine.build, "docs/freshness.md"));
+    return existsSync(join(this.machine.build, "core/freshness"));
   }
 
   get hasCutOffWork(): boolean {

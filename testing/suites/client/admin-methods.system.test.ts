@@ -1,4 +1,4 @@
-// docs/client/admin.md must list an equivalent for each method of Java's admin client. The method names are those of the interface in kafka-clients 4.3.0, as
+// docs/apps/client/admin.md must list an equivalent for each method of Java's admin client. The method names are those of the interface in kafka-clients 4.3.0, as
 // javap prints it.
 import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -6,7 +6,7 @@ import { fileURLToPath } from "node:url";
 import { Admin } from "@blumfeld/client";
 import { expect, test } from "vitest";
 
-const page = join(dirname(fileURLToPath(import.meta.url)), "..", "..", "..", "docs", "client", "admin.md");
+const page = join(dirname(fileURLToPath(import.meta.url)), "..", "..", "..", "docs", "apps", "client", "admin.md");
 const javaMethods =
   `abortTransaction addRaftVoter alterClientQuotas alterConsumerGroupOffsets alterPartitionReassignments alterReplicaLogDirs alterShareGroupOffsets
 alterStreamsGroupOffsets alterUserScramCredentials createAcls createDelegationToken createPartitions createTopics deleteAcls deleteConsumerGroupOffsets

@@ -13,7 +13,7 @@ import { authority } from "../security/certificates.ts";
 
 const root = await authority();
 const identity = await root.issue({ name: "CN=broker", hosts: ["127.0.0.1"] });
-const page = readFileSync(new URL("../../../docs/client/connecting.md", import.meta.url), "utf8");
+const page = readFileSync(new URL("../../../docs/apps/client/connecting.md", import.meta.url), "utf8");
 const section = page.split(/^## /m).find((part) => part.startsWith("Managed services"))!;
 const code = Array.from(section.matchAll(/^```ts\nimport type .*?\n(.*?)^```$/gms), ([, block]) => block).join("\n");
 const manual: Record<string, (bootstrapServers: string, ...rest: unknown[]) => ClientOptions> = await import(

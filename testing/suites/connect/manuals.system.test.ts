@@ -22,9 +22,9 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-/** The configurations in a page of docs/connect, by the connectors' names. */
+/** The configurations in a page of docs/data/connect, by the connectors' names. */
 function configsIn(page: string): Map<string, Record<string, string>> {
-  const text = readFileSync(new URL(`../../../docs/connect/${page}.md`, import.meta.url), "utf8");
+  const text = readFileSync(new URL(`../../../docs/data/connect/${page}.md`, import.meta.url), "utf8");
   const commands = text.matchAll(/connectors\/([\w-]+)\/config [^']*'[^']*' -d '([^']*)'/g);
   return new Map([...commands].map(([, name, config]) => [name!, JSON.parse(config!)]));
 }

@@ -1,4 +1,4 @@
-// What docs/durability.md promises for three brokers, in simulated clusters. After each history, the simulator checks
+// What docs/limits/durability.md promises for three brokers, in simulated clusters. After each history, the simulator checks
 // that every acknowledged record is there once and in order.
 import { Admin, Producer } from "@blumfeld/client";
 import { expect, test } from "vitest";

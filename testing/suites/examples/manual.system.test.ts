@@ -23,35 +23,35 @@ const startedRegistry = /http:\/\/(127\.0\.0\.1|localhost):8081/g;
 
 /** What the fragments of a page take for granted. */
 const contexts: Readonly<Record<string, string>> = {
-  "docs/client/consumer.md": `import type { Consumer } from "@blumfeld/client";
+  "docs/apps/client/consumer.md": `import type { Consumer } from "@blumfeld/client";
     declare const consumer: Consumer, sink: import("node:stream").Writable;`,
-  "docs/client/databases.md": `import { Consumer, type Database, Outbox, pgDatabase, type Topic } from "@blumfeld/client";
+  "docs/apps/client/databases.md": `import { Consumer, type Database, Outbox, pgDatabase, type Topic } from "@blumfeld/client";
     type Order = { id: string; cents: number };
     type Pool = Parameters<typeof pgDatabase>[0];
     declare const bootstrapServers: string, pool: Pool, order: Order, orders: Topic<string, Order>;
     declare global { var database: Database<{ query(text: string, values: unknown[]): Promise<unknown> }>; }`,
-  "docs/client/observing.md": `import type { Consumer, Message } from "@blumfeld/client";
+  "docs/apps/client/observing.md": `import type { Consumer, Message } from "@blumfeld/client";
     declare const bootstrapServers: string, consumer: Consumer, handle: (message: Message) => Promise<void>;`,
   "docs/sql/datastream.md": `import { type DataStream, valueState } from "@blumfeld/sql";
     declare const orders: DataStream<{ customer: string; placed: number }>;`,
-  "docs/streams/README.md": `import { KafkaStreams, type KStream, type StreamsBuilder } from "@blumfeld/streams";
+  "docs/apps/streams/README.md": `import { KafkaStreams, type KStream, type StreamsBuilder } from "@blumfeld/streams";
     declare const bootstrapServers: string, builder: StreamsBuilder, stream: KStream<string, { item: string }>;
     declare const priceOf: (order: { item: string }) => Promise<number>;
     declare global { var app: KafkaStreams; }`,
-  "docs/streams/asynchronous.md": `import type { KStream } from "@blumfeld/streams";
+  "docs/apps/streams/asynchronous.md": `import type { KStream } from "@blumfeld/streams";
     type Order = { customer: string };
     declare const stream: KStream<string, Order>;
     declare const priceOf: (order: Order) => Promise<number>;
     declare const database: { insert(order: Order): Promise<void> };`,
-  "docs/streams/production.md": `import { createServer } from "node:http";
+  "docs/apps/streams/production.md": `import { createServer } from "node:http";
     import { KafkaStreams, type KafkaStreamsOptions, type Topology } from "@blumfeld/streams";
     declare const topology: Topology, bootstrapServers: string, logger: NonNullable<KafkaStreamsOptions["logger"]>;`,
-  "docs/streams/testing.md": `import { string } from "@blumfeld/client";
+  "docs/apps/streams/testing.md": `import { string } from "@blumfeld/client";
     import { avro } from "@blumfeld/schema-registry";
     import type { TopologyTestDriver } from "@blumfeld/streams/test-driver";
     type Order = { item: string };
     declare const schema: string, driver: TopologyTestDriver;`,
-  "docs/streams/java.md": `import { readFileSync } from "node:fs";
+  "docs/apps/streams/java.md": `import { readFileSync } from "node:fs";
     import { KafkaStreams, streamsOptionsFromProperties, type Topology } from "@blumfeld/streams";
     declare const topology: Topology;`,
 };
@@ -88,7 +88,7 @@ const blocks = pages.flatMap(blocksOf);
 const marked = (...languages: string[]): Block[] => blocks.filter(({ language }) => languages.includes(language));
 
 /** These pages are for contributors, and their code imports workspaces that are not published. */
-const isForContributors = (page: string): boolean => /^docs\/(design\/|decisions\/|architecture\.md)/.test(page);
+const isForContributors = (page: string): boolean => /^docs\/(internals|decisions)\//.test(page);
 const isTestFile = ({ code }: Block): boolean => code.includes('from "vitest"');
 const programs = marked("ts", "js").filter(({ page }) => !isForContributors(page));
 

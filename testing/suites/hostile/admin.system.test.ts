@@ -1,4 +1,4 @@
-// Tests invalid topics and settings, sent to a broker and to the controller itself: section 3 of docs/design/hostile-inputs.md. Each test has the name of its
+// Tests invalid topics and settings, sent to a broker and to the controller itself: section 3 of docs/internals/design/hostile-inputs.md. Each test has the name of its
 // row in that document.
 import { existsSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

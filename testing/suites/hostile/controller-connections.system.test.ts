@@ -1,4 +1,4 @@
-// Tests connections to a controller's listener that request too much, read nothing, or end abruptly: section 1 of docs/design/hostile-inputs.md. The cluster
+// Tests connections to a controller's listener that request too much, read nothing, or end abruptly: section 1 of docs/internals/design/hostile-inputs.md. The cluster
 // must keep working meanwhile. Each test has the name of its row in that document.
 
 import type { Uuid } from "@blumfeld/core/base";

@@ -1,4 +1,4 @@
-// Tests invalid passwords, tokens and ACLs: sections 3 and 4 of docs/design/hostile-inputs.md. Each test has the name of its row in that document.
+// Tests invalid passwords, tokens and ACLs: sections 3 and 4 of docs/internals/design/hostile-inputs.md. Each test has the name of its row in that document.
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import { plainToken } from "@blumfeld/core/security";
 import { type RunningBroker, startBroker } from "blumfeld";

@@ -1,4 +1,4 @@
-// Tests hostile fetches: section 2 of docs/design/hostile-inputs.md. Each test has the name of its row in that document.
+// Tests hostile fetches: section 2 of docs/internals/design/hostile-inputs.md. Each test has the name of its row in that document.
 import { ApiKey, decodeResponseFrame, ErrorCode } from "@blumfeld/core/protocol";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { makeBatch, readBatches, type WireConnection } from "../../support/wire/index.ts";

@@ -1,5 +1,5 @@
 // Tests group members with invalid requests, thousands of member ids, regular expressions that block other engines, and megabytes of metadata: section 3 of
-// docs/design/hostile-inputs.md.
+// docs/internals/design/hostile-inputs.md.
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { pendingMemberCountMax } from "@blumfeld/core/coordinator";

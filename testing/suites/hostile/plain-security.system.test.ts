@@ -1,5 +1,5 @@
 // Tests requests about SASL, ACLs, delegation tokens and log directories on a broker without SASL and without an authorizer, in every version. Each request
-// must get a response with Kafka's error code. Also tests the row about pushed telemetry in section 3 of docs/design/hostile-inputs.md.
+// must get a response with Kafka's error code. Also tests the row about pushed telemetry in section 3 of docs/internals/design/hostile-inputs.md.
 import { uuidZero } from "@blumfeld/core/base";
 import { codecByName } from "@blumfeld/core/compression";
 import { ApiKey, apiOf, ErrorCode } from "@blumfeld/core/protocol";

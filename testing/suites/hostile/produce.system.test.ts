@@ -1,4 +1,4 @@
-// Tests hostile produced batches: section 2 of docs/design/hostile-inputs.md. Each test has the name of its row in that document.
+// Tests hostile produced batches: section 2 of docs/internals/design/hostile-inputs.md. Each test has the name of its row in that document.
 import { batchRecordsBytes, codecByName } from "@blumfeld/core/compression";
 import { crc32c, iterateBatches, RecordBatchBuilder } from "@blumfeld/core/model";
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";

@@ -1,4 +1,4 @@
-// Tests clients that exceed a quota: section 3 of docs/design/hostile-inputs.md. Each test has the name of its row in that document.
+// Tests clients that exceed a quota: section 3 of docs/internals/design/hostile-inputs.md. Each test has the name of its row in that document.
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { makeBatch, type WireConnection } from "../../support/wire/index.ts";

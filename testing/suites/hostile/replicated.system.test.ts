@@ -1,4 +1,4 @@
-// Tests hostile inputs for a partition with followers: rows of section 2 of docs/design/hostile-inputs.md. The test sets the metadata itself, so that the
+// Tests hostile inputs for a partition with followers: rows of section 2 of docs/internals/design/hostile-inputs.md. The test sets the metadata itself, so that the
 // in-sync replicas shrink exactly between two requests. Each test has the name of its row in that document.
 
 import { BrokerFixture, type FixtureClient } from "@blumfeld/broker/test-support/broker-fixture.ts";

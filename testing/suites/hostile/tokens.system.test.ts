@@ -1,4 +1,4 @@
-// Tests JWTs with which no login may succeed: section 4 of docs/design/hostile-inputs.md. After each of them, a valid token must still work. Each test has the
+// Tests JWTs with which no login may succeed: section 4 of docs/internals/design/hostile-inputs.md. After each of them, a valid token must still work. Each test has the
 // name of its row in that document.
 import { createHmac, generateKeyPairSync } from "node:crypto";
 import http from "node:http";

@@ -1,4 +1,4 @@
-// Tests hostile requests to transactions: section 2 of docs/design/hostile-inputs.md. Each test has the name of its row in that document.
+// Tests hostile requests to transactions: section 2 of docs/internals/design/hostile-inputs.md. Each test has the name of its row in that document.
 import { setTimeout as sleep } from "node:timers/promises";
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";

@@ -1,4 +1,4 @@
-// The pipeline of docs/pipeline.md, from the installed tarballs: PostgreSQL → change data capture → SQL job →
+// The pipeline of docs/start/pipeline.md, from the installed tarballs: PostgreSQL → change data capture → SQL job →
 // PostgreSQL, and the console in a browser. After each stop or kill, the result must equal PostgreSQL's own answer to
 // the job's query. The only setting beyond the manual's is `--listen 0`, because other tests run at the same time. It
 // also gives a single broker another port at each start.

@@ -1,4 +1,4 @@
-// A seeded write load on the tables of docs/pipeline.md. Its changes move rows between groups, empty groups, change
+// A seeded write load on the tables of docs/start/pipeline.md. Its changes move rows between groups, empty groups, change
 // keys and set columns to NULL.
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Random, seededRandom } from "@blumfeld/core/base";

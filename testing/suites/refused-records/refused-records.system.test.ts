@@ -1,5 +1,5 @@
 // Gives each service a record that the client or the broker refuses, between two valid ones. None may go on in silence.
-// docs/refused-records.md has the same table for users.
+// docs/limits/refused-records.md has the same table for users.
 import { randomBytes } from "node:crypto";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

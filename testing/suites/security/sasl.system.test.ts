@@ -1,5 +1,5 @@
 // Tests a listener that requires SASL, over real sockets: this project's own client with each mechanism, and logins that must fail (section 4 of
-// docs/design/hostile-inputs.md).
+// docs/internals/design/hostile-inputs.md).
 import { pbkdf2Sync } from "node:crypto";
 import { ListenerSecurity, type SecurityProblem } from "@blumfeld/broker/security";
 import { BrokerFixture, type FixtureClient, silentLogger } from "@blumfeld/broker/test-support/broker-fixture.ts";

@@ -1,4 +1,4 @@
-// Compares the lists behind docs/request-fields.md with a running Schema Registry and REST proxy.
+// Compares the lists behind docs/reference/request-fields.md with a running Schema Registry and REST proxy.
 import { startRegistry } from "@blumfeld/registry";
 import { startRestProxy } from "@blumfeld/rest-proxy";
 import { startBroker } from "blumfeld";

@@ -1,4 +1,4 @@
-// Follows a page of docs/tutorials as its reader does, in a project with the installed packages.
+// Follows a page of docs/start/tutorials as its reader does, in a project with the installed packages.
 //
 // - A code block with a file name after its language is saved as that file.
 // - In a block marked `console`, each `$` line is run, and must succeed and print the lines below it. `…` stands for any
@@ -33,7 +33,7 @@ interface Terminal {
 }
 
 export function tutorialText(name: string): string {
-  return readFileSync(join(projectDir, "docs", "tutorials", `${name}.md`), "utf8");
+  return readFileSync(join(projectDir, "docs", "start", "tutorials", `${name}.md`), "utf8");
 }
 
 export class Reader implements AsyncDisposable {

@@ -1,4 +1,4 @@
-// Runs the pages of docs/tutorials from the installed tarballs. PostgreSQL is real. OpenSearch and Apache Kafka need a
+// Runs the pages of docs/start/tutorials from the installed tarballs. PostgreSQL is real. OpenSearch and Apache Kafka need a
 // JVM, so here they have stand-ins; testing/commands/examples/tutorials.long.test.ts has the real ones.
 import { readdirSync } from "node:fs";
 import { expect, test } from "vitest";
@@ -18,7 +18,7 @@ import { beginShop, shopTutorial } from "./shop.ts";
 const slow = { timeout: installMsMax + 600_000 };
 
 test("every tutorial has a test here", () => {
-  expect(readdirSync(new URL("../../../docs/tutorials", import.meta.url)).sort()).toEqual([
+  expect(readdirSync(new URL("../../../docs/start/tutorials", import.meta.url)).sort()).toEqual([
     "changing-a-query.md",
     "database-to-duckdb.md",
     "database-to-search.md",

@@ -112,7 +112,7 @@ export class FileDamage {
     return folder === metadataFolder && name.endsWith(".checkpoint") ? [0, Number.parseInt(name, 10)] : null;
   }
 
-  /** After a crash, a log ends where bytes are missing above its saved high watermark, as docs/durability.md says. */
+  /** After a crash, a log ends where bytes are missing above its saved high watermark, as docs/limits/durability.md says. */
   #lostFrom(directory: DataDirectory, folder: string, [start, end]: Range): Range {
     if (folder === metadataFolder || end <= savedHighWatermark(directory, folder)) return [start, end];
     return [start, this.#endsOf(folder)[this.#directories.indexOf(directory)]!];
@@ -154,7 +154,7 @@ function withGaps(directory: DataDirectory, folder: string, name: string, [start
   ];
 }
 
-/** After a kill, only a segment's indexes tell a cut between two batches from compaction, as docs/durability.md says. */
+/** After a kill, only a segment's indexes tell a cut between two batches from compaction, as docs/limits/durability.md says. */
 function passesForCompaction(
   directory: DataDirectory,
   folder: string,

@@ -1,5 +1,5 @@
 // The form of the files in lists/, which say what a service does with each route and field of its published API.
-// Each file exports one `FieldList`. docs/request-fields.md is generated from them, and check.ts tests them.
+// Each file exports one `FieldList`. docs/reference/request-fields.md is generated from them, and check.ts tests them.
 
 /** What a test sends to a route. */
 export interface SampleRequest {

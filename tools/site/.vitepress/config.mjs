@@ -39,10 +39,10 @@ export default {
   themeConfig: {
     logo: "/mark.svg",
     nav: [
-      { text: "Tutorials", link: "/tutorials/first-application" },
-      { text: "Commands", link: "/cli" },
-      { text: "Packages", link: "/packages" },
-      { text: "Troubleshooting", link: "/troubleshooting" },
+      { text: "Everyday tasks", link: "/start/everyday-tasks" },
+      { text: "Commands", link: "/reference/cli" },
+      { text: "Packages", link: "/reference/packages" },
+      { text: "Is all well?", link: "/run/is-all-well" },
     ],
     sidebar: JSON.parse(readFileSync(".work/sidebar.json", "utf8")),
     outline: [2, 3],

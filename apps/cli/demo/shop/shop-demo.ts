@@ -1,5 +1,5 @@
 // `blum start --demo`: a small shop whose orders and payments flow through every kind of part. The producer, the Streams
-// application and the slow consumer run in the command's own process. docs/demo.md describes what there is to see.
+// application and the slow consumer run in the command's own process. docs/start/demo.md describes what there is to see.
 import { appendFile, mkdir, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

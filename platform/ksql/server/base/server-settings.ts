@@ -40,7 +40,7 @@ const unusedSettings = otherOptions({
     "ksql.query.pull.max.qps": [noRates, "2147483647"],
     "ksql.query.pull.max.hourly.bandwidth.megabytes": [noRates, "2147483647"],
     "ksql.readonly.topics": ["remove it, and deny WRITE on these topics"],
-    "ksql.properties.overrides.denylist": ["remove it: docs/ksql/server.md lists what a request may set"],
+    "ksql.properties.overrides.denylist": ["remove it: docs/sql/ksql/server.md lists what a request may set"],
     "ksql.metastore.backup.location": ["remove it, and copy the command topic to keep a backup"],
   },
   withoutEffect: {

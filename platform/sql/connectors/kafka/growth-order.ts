@@ -1,5 +1,5 @@
 // Keeps each key's order in a topic that has got more partitions: the records of an added partition are delivered only
-// after what the earlier partitions, its parents, had before them. docs/design/partitions.md has the reasons.
+// after what the earlier partitions, its parents, had before them. docs/internals/design/partitions.md has the reasons.
 import type { Admin, Consumer, TopicPartitionInput } from "@blumfeld/client";
 import { sleep } from "@blumfeld/core/base";
 import { type GrowthMark, growthOf, growthSetting, parseGrowths, producerSwitchMsMax } from "@blumfeld/core/model";

@@ -9,7 +9,7 @@ const receiveBytes = 16 * 1024;
 /**
  * All connections read into the same memory, but each read goes to the next of several regions that begin at different addresses. The reason: some processors
  * copy five times more slowly if the target's position in its memory page is slightly higher than the source's position in its own page (see
- * docs/design/broker.md). If a connection always read to the same address, all its reads could be slow.
+ * docs/internals/design/broker.md). If a connection always read to the same address, all its reads could be slow.
  */
 const regionCount = 16;
 const regionStepBytes = 256;

@@ -27,7 +27,7 @@ export function mustBePublishable(run: Run, nodeVersion: string, imageNodeMajor:
     );
   for (const name of run.names) {
     const section = sections.find(({ names }) => names.test(name));
-    if (section === undefined) throw refusal(`docs/performance.md has no table for ${name}; run it without --write`);
+    if (section === undefined) throw refusal(`docs/reference/performance.md has no table for ${name}; run it without --write`);
     const against = section.peer?.against;
     if (against !== undefined && against !== run.against) throw refusal(`${name} needs --against ${against}`);
   }
@@ -39,7 +39,7 @@ function problemOf({ figure, measure, missing, rounds, values }: Row): string | 
   if (measure.startsWith("core-") && compilerPercent > compilerPercentMax)
     return `${measure}: Kafka's compilers took ${compilerPercent} % of its core, above ${compilerPercentMax} %; repeat it`;
   const section = sectionOf(measure);
-  if (section === undefined) return `docs/performance.md has no table for ${measure}`;
+  if (section === undefined) return `docs/reference/performance.md has no table for ${measure}`;
   if (section.labelOf({ measure, figure: figure.name }) === undefined) return undefined;
   const sides = section.peer === undefined ? [rounds.blumfeld] : [rounds.blumfeld, rounds.kafka];
   const countMin = section.isGrid === true ? 1 : roundCountMin;

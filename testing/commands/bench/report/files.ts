@@ -22,7 +22,7 @@ function storedResults(root: string): Result[] {
 export function measuredDocuments(root = projectDir): Record<string, string> {
   const results = storedResults(root);
   return {
-    "performance.md": withBlocks(read(root, "docs/performance.md"), pageBlocks(results)),
+    "reference/performance.md": withBlocks(read(root, "docs/reference/performance.md"), pageBlocks(results)),
     "../README.md": withBlocks(read(root, "README.md"), readmeBlocks(results)),
   };
 }

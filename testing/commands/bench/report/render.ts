@@ -1,4 +1,4 @@
-// Turns the stored results into the marked blocks of docs/performance.md and README.md. What was not measured is
+// Turns the stored results into the marked blocks of docs/reference/performance.md and README.md. What was not measured is
 // omitted.
 import { machineText } from "../machine.ts";
 import { medianText, type Result, ratioOf, ratioText, roundsText } from "./result.ts";

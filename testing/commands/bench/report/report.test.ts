@@ -94,7 +94,7 @@ test("each measure is stored at once, and replaces only its own earlier figures"
   const marked = (...names: string[]) => names.map((name) => `(<!-- bench:${name} -->stale<!-- /bench -->)`).join("");
   const files = {
     [resultsPath]: "",
-    "docs/performance.md": marked("tables"),
+    "docs/reference/performance.md": marked("tables"),
     "README.md": marked("headline", "start", "speed"),
   };
   for (const [path, text] of Object.entries(files)) {

@@ -1,4 +1,4 @@
-// The measured sections of docs/performance.md: their text, and which figures they show. The text describes only the
+// The measured sections of docs/reference/performance.md: their text, and which figures they show. The text describes only the
 // set-up, so that it stays true whatever a run finds.
 import type { Result } from "./result.ts";
 
@@ -117,13 +117,13 @@ The benchmark needs root, Linux 6.2, FUSE and loop devices.`,
     names: /^failover$/,
     peer: kafka,
     text: `A leader's process is killed in a cluster of three brokers with default settings. If its whole machine fails instead,
-both products [wait for a timeout](durability.md).`,
+both products [wait for a timeout](../limits/durability.md).`,
     labelOf: allFigures,
   },
   {
     title: "Adding a broker",
     names: /^balance-tail$/,
-    text: `A fourth broker joins three that receive 1.8 MB/s with \`acks=all\`, and [the balancer](balancer.md) moves about 120
+    text: `A fourth broker joins three that receive 1.8 MB/s with \`acks=all\`, and [the balancer](../run/balancer.md) moves about 120
 replicas to it with its default throttle. The four brokers, the balancer and the load share the cores, so part of the
 latency is waiting for a CPU.`,
     labelOf: allFigures,
@@ -155,7 +155,7 @@ flight at a time. node-rdkafka, which wraps a C library, is a closer competitor 
 by key, and q23 joins three tables. Joins that keep many rows, as q23 does, are Blumfeld's weakest case. Both engines
 have the parallelism 1, keep their state in memory, and write one checkpoint at the end, which is timed. Flink's heap
 may grow to 1 GB, or to 2 GB for queries that keep all bids. Blumfeld also
-[copies the checkpoint into the cluster](sql/failover.md). For q23, the checkpoint and its copy take over half of the time.`,
+[copies the checkpoint into the cluster](../sql/failover.md). For q23, the checkpoint and its copy take over half of the time.`,
     labelOf: ({ figure, measure }) =>
       ({ "events in a second of CPU time": `${measure.replace("sql ", "")}: ${figure}`, memory: "– peak memory" })[
         figure
@@ -169,9 +169,9 @@ may grow to 1 GB, or to 2 GB for queries that keep all bids. Blumfeld also
 in their state until the input ends. The third figure shows how the CPU time for a row has grown from a tenth of the
 rows, which for most queries still fit into memory. A pause is a time in which the process responds to nothing. Larger
 sizes were not tested. Much of the SQL jobs' CPU time here is Node 24's garbage collection, which
-[another option avoids](sql/jobs.md#state-larger-than-memory).
+[another option avoids](../sql/jobs.md#state-larger-than-memory).
 
-One job uses one machine's disk, and a takeover reads its whole state. [Move a job to Flink](sql/flink-cluster.md) if its
+One job uses one machine's disk, and a takeover reads its whole state. [Move a job to Flink](../sql/flink-cluster.md) if its
 state outgrows that disk, if its takeover would take longer than you can wait, or if its input arrives faster than
 the CPU time for a row allows.`,
     labelOf: allFigures,
@@ -189,7 +189,7 @@ The figures are for all processes except PostgreSQL, and each round checks the s
     title: "Distant peers",
     names: /^distance-/,
     text: `A round trip takes 2 ms to the database, 50 ms to the bucket, and 80 ms from the command line to the broker. A database
-that [vanishes](network.md) drops all packets, and its name leads to another address. All settings are the defaults,
+that [vanishes](../run/network.md) drops all packets, and its name leads to another address. All settings are the defaults,
 except for the backup's interval and retention.`,
     labelOf: allFigures,
   },
@@ -197,7 +197,7 @@ except for the backup's interval and retention.`,
     title: "Pull queries",
     names: /^ksql-pull$/,
     measures: /^ksql$/,
-    text: `A [ksqlDB server](ksql/README.md) on its own core looks up keys in a table of 61,500 rows, over up to 32 HTTP/1.1
+    text: `A [ksqlDB server](../sql/ksql/README.md) on its own core looks up keys in a table of 61,500 rows, over up to 32 HTTP/1.1
 connections or one HTTP/2 connection, without TLS or a login. The table does not change meanwhile. A server that has
 just started cannot hold this rate for its first seconds.`,
     labelOf: allFigures,

@@ -1,4 +1,4 @@
-// Writes the pictures of docs/console.md again. `BLUMFELD_PICTURES=1 npm run check -- compat console` runs this.
+// Writes the pictures of docs/start/console.md again. `BLUMFELD_PICTURES=1 npm run check -- compat console` runs this.
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -13,13 +13,13 @@ import { letTimePass } from "../../../support/real-time.ts";
 import { startDemo } from "./demo.ts";
 import { labFor } from "./suite.ts";
 
-const pictures = fileURLToPath(new URL("../../../../docs/console", import.meta.url));
+const pictures = fileURLToPath(new URL("../../../../docs/start/console", import.meta.url));
 const names = { "blumfeld.cluster.label": "shop", "blumfeld.cluster.environment": "test" };
 
 describe("the documentation", () => {
   const lab = labFor({ console: names }, ({ bootstrapServers }) => fillShop(bootstrapServers));
 
-  test("the pictures of docs/console.md", async () => {
+  test("the pictures of docs/start/console.md", async () => {
     const { page } = await lab().open("#/", { viewport: { width: 1200, height: 700 } });
     // Write records for some minutes, so that the charts have something to show.
     const { bootstrapServers } = lab();

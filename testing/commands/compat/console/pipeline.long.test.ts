@@ -1,4 +1,4 @@
-// Tests the picture of the pipeline: with the demo, whose parts docs/demo.md lists, and with 500 nodes.
+// Tests the picture of the pipeline: with the demo, whose parts docs/start/demo.md lists, and with 500 nodes.
 import { describe, expect, test } from "vitest";
 import { accessibilityFindings, openPage, startBrowser } from "../../../support/console/browser.ts";
 import { ConsoleClient } from "../../../support/console/console-client.ts";

@@ -1,5 +1,5 @@
 // npm run check -- compat console: the web console in a browser. Each file of tests has a cluster, the console and a browser of its own.
-// With BLUMFELD_PICTURES=1, the pictures of docs/console.md are written again. With BLUMFELD_SCREENSHOTS=1, the
+// With BLUMFELD_PICTURES=1, the pictures of docs/start/console.md are written again. With BLUMFELD_SCREENSHOTS=1, the
 // screenshots that the pages are compared with are written again.
 import { requireBrowser } from "../../../support/console/browser.ts";
 import { judge } from "../runner/checks.ts";

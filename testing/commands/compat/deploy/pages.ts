@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { projectDir } from "../runner/cache.ts";
 
-const folder = join(projectDir, "docs/deployment");
+const folder = join(projectDir, "docs/run/deployment");
 
 const blocksOf = (page: string, language = "sh"): string[] =>
   Array.from(readFileSync(join(folder, page), "utf8").matchAll(/^ *```(\w+)\n(.*?)^ *```/gms))

@@ -1,4 +1,4 @@
-// Runs the units under the machine's systemd, with the commands of docs/deployment/systemd.md.
+// Runs the units under the machine's systemd, with the commands of docs/run/deployment/systemd.md.
 import { join } from "node:path";
 import { afterEach, beforeAll, expect, test } from "vitest";
 import { projectDir } from "../runner/cache.ts";

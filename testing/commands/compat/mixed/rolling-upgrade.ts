@@ -1,5 +1,5 @@
 // npm run check -- compat rolling-upgrade: three nodes of the last release are upgraded one at a time, as
-// docs/upgrading.md says, while clients write and read. Nodes of both releases are killed while the cluster is mixed.
+// docs/run/upgrading.md says, while clients write and read. Nodes of both releases are killed while the cluster is mixed.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

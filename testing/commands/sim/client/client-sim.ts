@@ -1,5 +1,5 @@
 // The client as the subject of a simulation: generated programs throw, stall, seek, pause, close and call back into it,
-// on a simulated cluster with faults. docs/design/client.md says what must hold.
+// on a simulated cluster with faults. docs/internals/design/client.md says what must hold.
 import { Consumer } from "@blumfeld/client";
 import { runClusterSeed, type ScenarioParts } from "../cluster/cluster-sim.ts";
 import type { ClientProcess, FoundRecord, Load, SimClientOptions, SimClients } from "../cluster/load/load.ts";

@@ -1,4 +1,4 @@
-// A simulated quorum: it appends records under faults for some simulated seconds, then the faults end and everything must work again. docs/design/simulation.md
+// A simulated quorum: it appends records under faults for some simulated seconds, then the faults end and everything must work again. docs/internals/design/simulation.md
 // says what the seed decides.
 import type { Voter } from "@blumfeld/core/quorum";
 import { InvariantBroken, SimWorld } from "../world.ts";

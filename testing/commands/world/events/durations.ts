@@ -5,7 +5,7 @@ import { projectDir } from "../../compat/runner/cache.ts";
 import { dayMs, hourMs, minuteMs } from "../machine/clocks.ts";
 
 const unitsMs: Readonly<Record<string, number>> = { ms: 1, seconds: 1000, minutes: minuteMs, hours: hourMs };
-const pages = ["docs/configuration.md", "docs/services.md"];
+const pages = ["docs/reference/configuration.md", "docs/reference/services.md"];
 
 /** Just less and just more than each default from `minMs` up to, but without, `maxMs`. */
 export function durationsBetween(minMs: number, maxMs: number): number[] {

@@ -5,7 +5,7 @@ import type { Site } from "../machine/site.ts";
 import { startApplication } from "./applications.ts";
 import { idsInTopic, type Part } from "./part.ts";
 
-const neededPath = "docs/partitions.md";
+const neededPath = "docs/run/partitions.md";
 /** The judge looks at an output several times a second, and each command is a process. */
 const commandGapMs = 3000;
 
