@@ -6,6 +6,7 @@ import type { AnyUserFunction } from "../functions/user/index.ts";
 import type { ObjectName } from "../syntax/statements.ts";
 import { quotedName } from "../types/text.ts";
 import type { SqlType } from "../types/type.ts";
+import { ColumnUses } from "./column-uses.ts";
 import { icebergOptionsOf, jdbcCatalogOptions, jdbcCatalogProblem, remoteTypeOf } from "./remote/remote-options.ts";
 import type { CatalogTable, CatalogView, ObjectPath, TableLookup } from "./table.ts";
 import type { TablesOfTopic } from "./topic-tables.ts";
@@ -107,6 +108,8 @@ export class Catalogs implements TableLookup {
     tables: new Map<string, CatalogTable>(),
     /** What is known of each topic. For each statement, `tables` gets the form of its table that the statement needs. */
     found: new Map<string, TablesOfTopic>(),
+    /** How the last statement that has named a topic uses the columns. */
+    uses: new ColumnUses(),
   };
   /** The gateway's materialized tables, by `keyOf` their paths. Like topics, they are hidden by created tables. */
   readonly materialized = new Map<string, { readonly path: ObjectPath; readonly table: CatalogTable }>();

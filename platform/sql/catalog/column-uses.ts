@@ -1,10 +1,12 @@
-// Finds out from the syntax of a statement which columns it names, and which of them it uses as times.
+// Finds out from the syntax of a statement which columns it names, and which of them it uses as times or numbers.
 import type { ExpressionNode, SortNode } from "../syntax/tree.ts";
 
 const timeFunctions = new Set([
   ...["DATE_FORMAT", "EXTRACT", "FLOOR", "CEIL", "CEILING", "TIMESTAMPADD", "TIMESTAMPDIFF", "TYPEOF", "+", "-"],
   ...["YEAR", "QUARTER", "MONTH", "WEEK", "DAYOFYEAR", "DAYOFMONTH", "DAYOFWEEK", "HOUR", "MINUTE", "SECOND"],
 ]);
+const numberFunctions =
+  /^([-+*/%]|SUM0?|AVG|STDDEV.*|VAR(IANCE|_.*)|PERCENTILE|ROUND|ABS|MOD|POWER|SQRT|FLOOR|CEIL(ING)?|TRUNCATE|SIGN)$/;
 const windowFunctions = /^(TUMBLE|HOP|SESSION)(_|$)/;
 const comparisons = /^([<>]=?|=|<>|(NOT )?BETWEEN.*)$/;
 /** Functions that mean the same for a string and a time. */
@@ -19,6 +21,10 @@ export class ColumnUses {
   readonly asText = new Set<string>();
   /** In ORDER BY, MIN, MAX, or a comparison with another column. */
   readonly ordered = new Set<string>();
+  /** In arithmetic, a function of numbers, or a comparison with a number. */
+  readonly asNumber = new Set<string>();
+  /** Like `asText`, but not in arithmetic or a function of numbers. */
+  readonly asString = new Set<string>();
   /** As the time of a window. */
   readonly windowed = new Set<string>();
 
@@ -32,7 +38,8 @@ export class ColumnUses {
 
   #addNode(node: ExpressionNode): void {
     if (node.kind === "name") note(this.named, node);
-    else if (node.kind === "cast") note(/^(DATE|TIME)/.test(node.type.kind) ? this.asTime : this.asText, node.value);
+    else if (node.kind === "cast")
+      for (const set of [this.asString, isTime(node) ? this.asTime : this.asText]) note(set, node.value);
     else if (node.kind === "descriptor")
       for (const name of node.columns.flat()) for (const set of [this.named, this.asTime, this.windowed]) set.add(name);
     else if (node.kind === "call")
@@ -42,14 +49,18 @@ export class ColumnUses {
 
   #setsFor(name: string, args: readonly ExpressionNode[]): readonly Set<string>[] {
     if (windowFunctions.test(name)) return [this.asTime, this.windowed];
+    if (numberFunctions.test(name)) return [this.asNumber, timeFunctions.has(name) ? this.asTime : this.asText];
     if (timeFunctions.has(name)) return [this.asTime];
     if (name === "MIN" || name === "MAX") return [this.ordered];
     if (neutralFunctions.test(name)) return [];
-    if (!comparisons.test(name) || args.some(({ kind }) => kind === "string")) return [this.asText];
+    if (!comparisons.test(name) || args.some(({ kind }) => kind === "string")) return [this.asText, this.asString];
     if (args.every(({ kind }) => kind === "name")) return name === "=" || name === "<>" ? [] : [this.ordered];
-    return args.some(isTime) ? [this.asTime] : [];
+    return [...(args.some(isTime) ? [this.asTime] : []), ...(args.some(isNumber) ? [this.asNumber] : [])];
   }
 }
+
+const isNumber = (node: ExpressionNode): boolean =>
+  node.kind === "number" || (node.kind === "call" && numberFunctions.test(node.path.at(-1)!.toUpperCase()));
 
 function isTime(node: ExpressionNode): boolean {
   if (node.kind === "cast") return /^(DATE|TIME)/.test(node.type.kind);

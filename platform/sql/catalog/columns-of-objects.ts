@@ -23,9 +23,13 @@ const digitsMax = 38;
 
 /** A number that a DOUBLE may not hold exactly. */
 const plainLongNumber = /^-?(?=[\d.]{16})(0|[1-9]\d*)(\.\d+)?$/;
+const plainNumber = /^-?(0|[1-9]\d{0,39})(\.\d{1,40})?([eE][+-]?\d{1,2})?$/;
+const numberLike = /^\s*[+-]?[\d.,]{1,80}([eE][+-]?\d+)?\s*$/;
 const isoTime = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.(\d+))?(.*)$/;
 const localMs = timestampType(3);
 const zonedMs = timestampLtzType(3);
+
+const numberOf = (digits: string): unknown => (plainLongNumber.test(digits) ? new JsonNumber(digits) : Number(digits));
 
 /** How far times have come out of order, in sequences that each have an order of their own, such as partitions. */
 export class Lateness {
@@ -155,6 +159,45 @@ class Shape {
   }
 }
 
+/** A column whose strings are mostly numbers, as those of a CSV file are. */
+export interface NumberColumn {
+  /** The type that holds them. Null if some are not plain numbers, such as `01067`, `9,5` or `n/a`. */
+  readonly type: SqlType | null;
+  readonly sortsAsText: boolean;
+}
+
+/** What is known of the values of a field, as numbers. Empty strings count as null. */
+class NumbersInStrings {
+  readonly #shape = new Shape();
+  #isPlain = true;
+  /** How many more values look like numbers than do not. */
+  #majority = 0;
+  /** The length that all values have, if they consist of digits. False: they differ. */
+  #length: number | false | null = null;
+
+  add(value: unknown): void {
+    if (value === null || value === "") return;
+    if (typeof value === "number") {
+      this.#shape.add(value, 0, 0, 0);
+      this.#length = false;
+      this.#majority++;
+      return;
+    }
+    const text = value instanceof JsonNumber ? value.text : typeof value === "object" ? "" : String(value);
+    this.#majority += numberLike.test(text) ? 1 : -1;
+    if (this.#length !== false)
+      this.#length = (this.#length ?? text.length) === text.length && /^\d+$/.test(text) ? text.length : false;
+    this.#isPlain &&= plainNumber.test(text);
+    if (this.#isPlain) this.#shape.add(numberOf(text), 0, 0, 0);
+  }
+
+  get column(): NumberColumn | null {
+    if (this.#majority <= 0) return null;
+    const type = this.#shape.type(false);
+    return { type: this.#isPlain && type !== stringType ? type : null, sortsAsText: this.#length !== false };
+  }
+}
+
 /** A column that has ISO 8601 times, by itself or in its fields or elements. */
 export interface TimeColumn {
   /** Its type with timestamps in place of these strings. */
@@ -166,6 +209,7 @@ export interface TimeColumn {
 /** Collects the fields of JSON objects, in the order in which they first occur. */
 export class ObjectColumns {
   readonly #shape = new Shape();
+  readonly #numbers = new Map<string, NumbersInStrings>();
 
   /**
    * Returns false if the text is no JSON object. `sequence` numbers the partition, or the part of it, that the text is
@@ -173,21 +217,30 @@ export class ObjectColumns {
    */
   add(text: string, sequence = 0, fieldsMax = Number.POSITIVE_INFINITY): boolean {
     if (!/^\s*\{/.test(text)) return false;
-    const number = (digits: string): unknown =>
-      plainLongNumber.test(digits) ? new JsonNumber(digits) : Number(digits);
     let value: unknown;
     try {
-      value = parseJsonAs(withoutByteOrderMark(text), { number, hasPlainObjects: true });
+      value = parseJsonAs(withoutByteOrderMark(text), { number: numberOf, hasPlainObjects: true });
     } catch {
       return false;
     }
     this.#shape.add(value, 0, sequence, fieldsMax);
+    for (const name of Object.keys(value as object)) {
+      if (!this.#numbers.has(name) && this.#shape.fields.has(name)) this.#numbers.set(name, new NumbersInStrings());
+      this.#numbers.get(name)?.add((value as Record<string, unknown>)[name]);
+    }
     return true;
   }
 
   /** The columns that fit all objects. Times are strings in them. */
   get columns(): Field[] {
     return [...this.#shape.fields].map(([name, shape]) => ({ name, type: shape.type(false) }));
+  }
+
+  get numbers(): Map<string, NumberColumn> {
+    const found = new Map<string, NumberColumn>();
+    for (const [name, { column }] of this.#numbers)
+      if (column !== null && this.#shape.fields.get(name)!.kind === "text") found.set(name, column);
+    return found;
   }
 
   get times(): Map<string, TimeColumn> {

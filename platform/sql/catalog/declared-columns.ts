@@ -3,7 +3,7 @@
 import { isForPlainJson } from "@blumfeld/registry/framing";
 import { columnsOfJsonSchema, timeFieldsOfJsonSchema } from "../formats/json/columns-of.ts";
 import { timestampLtzType } from "../types/index.ts";
-import type { TimeColumn } from "./columns-of-objects.ts";
+import type { NumberColumn, TimeColumn } from "./columns-of-objects.ts";
 import type { TopicFormat } from "./topic-tables.ts";
 
 export const plainJsonOptions: TopicFormat["options"] = [
@@ -16,6 +16,7 @@ export interface FoundFormats {
   /** Like `format`, with only the columns that the newest records show. */
   readonly newest: TopicFormat;
   readonly times: ReadonlyMap<string, TimeColumn>;
+  readonly numbers?: ReadonlyMap<string, NumberColumn>;
 }
 
 /** `inferred` is what the records show. Their other fields stay columns, unless a typed topic has made the schema. */
@@ -31,5 +32,12 @@ export function withDeclaredColumns(inferred: FoundFormats, schema: string | nul
   for (const name of times.keys())
     if (!columns.some((column) => column.name === name && (isOther(column) || column.type.kind === "VARCHAR")))
       times.delete(name);
-  return { format, newest: format, times };
+  // A field that the schema declares as a string stays one.
+  const numbers = new Map(
+    Array.from(inferred.numbers ?? [], ([name, column]) => [
+      name,
+      isOther({ name }) ? column : { ...column, type: null },
+    ]),
+  );
+  return { format, newest: format, times, numbers };
 }

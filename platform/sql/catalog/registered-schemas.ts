@@ -2,7 +2,6 @@
 
 import { DataError, type Schema } from "@blumfeld/connect";
 import { registeredData } from "@blumfeld/connect/registered-data";
-import { withoutByteOrderMark } from "@blumfeld/core/base";
 import { type AssumedSchema, withAssumedSchemas } from "@blumfeld/registry/assumed";
 import { RegistryCallError, RegistryClient, type RegistryConnection } from "@blumfeld/registry/client";
 import { isForPlainJson, readIndexes } from "@blumfeld/registry/framing";
@@ -11,12 +10,10 @@ import { type AvroSchema, avroFormat, type ProtobufSchema, protobufFormat, Schem
 import { SqlError } from "../errors.ts";
 import { columnsOfAvro } from "../formats/avro/columns-of.ts";
 import { rowSchemaOf } from "../formats/debezium/debezium-confluent.ts";
-import { sqlTypeOf } from "../formats/debezium/meanings.ts";
 import { columnsOfJsonSchema } from "../formats/json/columns-of.ts";
 import { columnsOfMessage } from "../formats/protobuf/columns-of.ts";
 import { schemaIdOf } from "../formats/registry/registry-options.ts";
-import { withNullable } from "../types/index.ts";
-import { columnsOfObjects } from "./columns-of-objects.ts";
+import { jsonKeyNames, keyedColumns } from "./connect-rows.ts";
 import type { RowsFormat, TopicFormat } from "./topic-tables.ts";
 
 /** The address of the registry if the user has named none: that of `blum start --with registry`. */
@@ -29,15 +26,6 @@ interface FoundSchema {
   readonly type: "AVRO" | "JSON" | "PROTOBUF";
   readonly text: string;
   readonly references: Parameters<RegistryClient["resolve"]>[0];
-}
-
-/** The names of the fields in a key that JsonConverter has written, with or without its schema. */
-function jsonKeyNames(key: Buffer): readonly string[] {
-  const names = columnsOfObjects([key.toString()])?.map(({ name }) => name) ?? [];
-  if (names.join() !== "schema,payload") return names;
-  return Object.keys(
-    (JSON.parse(withoutByteOrderMark(key.toString())) as { readonly payload: object | null }).payload ?? {},
-  );
 }
 
 export class RegisteredSchemas {
@@ -116,14 +104,8 @@ export class RegisteredSchemas {
     const message = await this.#connectSchema(schema, sample);
     const fields = message && rowSchemaOf(message)?.fields;
     if (!fields) return null;
-    const keyNames = await this.#keyNames(topic, keys);
-    const key = keyNames.every((name) => fields.some((field) => field.name === name)) ? keyNames : [];
     return {
-      columns: fields.map(({ name, schema: own }) => ({
-        name,
-        type: withNullable(sqlTypeOf(own), !key.includes(name)),
-      })),
-      key,
+      ...keyedColumns(fields, await this.#keyNames(topic, keys)),
       options: [
         ["format", "debezium-confluent"],
         ["debezium-confluent.schema-id", `${schema.id}`],

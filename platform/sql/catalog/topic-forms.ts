@@ -8,6 +8,7 @@ import type { StatementOf } from "../syntax/statements.ts";
 import type { SelectNode } from "../syntax/tree.ts";
 import { isTimestamp, quotedName, type SqlType } from "../types/index.ts";
 import type { ColumnUses } from "./column-uses.ts";
+import type { NumberColumn } from "./columns-of-objects.ts";
 import type { CatalogTable, Column, Watermark } from "./table.ts";
 import type { TablesOfTopic } from "./topic-tables.ts";
 
@@ -17,6 +18,8 @@ export interface TopicForm {
   /** Whether the table has the metadata columns that the statement names. */
   readonly hasMetadata?: boolean;
   readonly hasEventTime?: boolean;
+  /** Whether the columns with numbers in strings are numbers, if the statement computes with them or sorts them. */
+  readonly hasNumbers?: boolean;
   /** Whether the table has only what the newest records show. */
   readonly isNewest?: boolean;
 }
@@ -40,6 +43,18 @@ function withTimes({ records, times }: TablesOfTopic, isTime: (name: string) => 
     times.has(column.name) && isTime(column.name) ? { ...column, type: times.get(column.name)!.type } : column,
   );
   return withOptions({ ...records, columns }, { "json.timestamp-format.standard": "ISO-8601" });
+}
+
+/** The columns with numbers in strings for which the statement would get another result from strings than from numbers. */
+export const comparedNumbers = ({ numbers }: TablesOfTopic, uses: ColumnUses): [string, NumberColumn][] =>
+  [...(numbers ?? [])].filter(
+    ([name, { sortsAsText }]) => uses.asNumber.has(name) || (uses.ordered.has(name) && !sortsAsText),
+  );
+
+function withNumbers(table: CatalogTable, topic: TablesOfTopic, uses: ColumnUses): CatalogTable {
+  const numbers = new Map(comparedNumbers(topic, uses).filter(([name]) => !uses.asString.has(name)));
+  const columns = table.columns.map((column) => ({ ...column, type: numbers.get(column.name)?.type ?? column.type }));
+  return { ...table, columns };
 }
 
 /** Adds the metadata columns that `choose` picks from the names that no field has. */
@@ -102,7 +117,8 @@ export function readForm(topic: TablesOfTopic, form: TopicForm, uses: ColumnUses
   // Without its metadata column, `key` alone would be valid too, and would mean a nested field such as `payload.key`.
   const isNeeded = (name: string): boolean =>
     form.hasMetadata === true || timed.columns.some(({ type }) => hasField(type, name));
-  const table = withMetadata(timed, topic, (names) => names.filter((name) => uses.named.has(name) && isNeeded(name)));
+  const typed = form.hasNumbers === true ? withNumbers(timed, topic, uses) : timed;
+  const table = withMetadata(typed, topic, (names) => names.filter((name) => uses.named.has(name) && isNeeded(name)));
   return form.hasEventTime ? withEventTime(table, topic, uses, hasIdleTimeout) : table;
 }
 

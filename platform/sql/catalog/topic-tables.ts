@@ -29,7 +29,8 @@ import {
   stringType,
   timestampLtzType,
 } from "../types/index.ts";
-import { Lateness, ObjectColumns, type TimeColumn } from "./columns-of-objects.ts";
+import { Lateness, type NumberColumn, ObjectColumns, type TimeColumn } from "./columns-of-objects.ts";
+import { embeddedRows } from "./connect-rows.ts";
 import { type FoundFormats, plainJsonOptions, withDeclaredColumns } from "./declared-columns.ts";
 import { definedTables } from "./defined-tables.ts";
 import { inferredDefinition, isComplete } from "./inferred-definition.ts";
@@ -44,7 +45,7 @@ const olderFieldsMax = 1000;
 export interface TopicFormat {
   readonly columns: readonly Field[];
   readonly options: readonly (readonly [name: string, value: string])[];
-  /** Set if the records are changes of a database's table: how the rows of that table are read. */
+  /** Set if the records are changes of a database's table, or wrap a row and its schema: how the rows are read. */
   readonly rows?: RowsFormat;
 }
 
@@ -64,6 +65,10 @@ export interface TablesOfTopic {
   readonly newest: CatalogTable;
   /** The columns of `records` that have times as strings. */
   readonly times: ReadonlyMap<string, TimeColumn>;
+  /** The columns of `records` that have numbers as strings. Missing: none. */
+  readonly numbers?: ReadonlyMap<string, NumberColumn> | undefined;
+  /** Whether some of the newest records have a key and no value, which deletes the key in a table. */
+  readonly hasTombstones?: boolean;
   /** The types of the records' metadata, by its keys. */
   readonly metadata: ReadonlyMap<string, SqlType>;
   /** How far the records' timestamps are out of order within a partition. */
@@ -148,7 +153,7 @@ export class TopicTables {
     const sample = await TopicSample.open(consumer, topic, isReadable);
     const isDefined = definition !== null && (wantsRows || !readsRecords);
     const found = await sampledFormats(sample, topic, this.#schemas, size, isDefined ? definition : null);
-    const { format, newest, times } = found;
+    const { format, newest, numbers, times } = found;
     const common = { description, metadata: metadataOf(found.records), latenessMs: found.latenessMs };
     if (found.definition !== null) {
       const place = [["topic", topic] as const, ...this.#clientOptions()];
@@ -162,6 +167,8 @@ export class TopicTables {
       rows: rows ? this.#table(topic, rows, rows.key) : null,
       newest: this.#table(topic, newest, []),
       times,
+      numbers,
+      hasTombstones: found.hasTombstones,
     };
   }
 
@@ -213,7 +220,10 @@ async function sampledFormats(
   size: SampleSize,
   declared: TableDefinition | null,
 ) {
-  const records = (await sample.newest()).filter(({ value }) => value !== null);
+  const newest = await sample.newest();
+  const records = newest.filter(({ value }) => value !== null);
+  // An MQTT client deletes a retained message with an empty one.
+  const hasTombstones = newest.some(({ key, valueLength }) => key !== null && valueLength <= 0);
   const keys: Buffer[] = [];
   const values: Buffer[] = [];
   const lateness = new Lateness();
@@ -226,13 +236,15 @@ async function sampledFormats(
   let formats = known === null ? await plainFormats(sample, size, values, lateness) : onlyFormat(known);
   if (known === null && (values.length === 0 || formats.format.options === plainJsonOptions))
     formats = withDeclaredColumns(formats, await schemas.plainSchemaOf(topic));
+  const rows = known === null && declared === null ? embeddedRows(records) : null;
+  if (rows !== null) formats = { ...formats, format: { ...formats.format, rows } };
   // The newest values alone may be integers where older ones have fractions.
   if (declared !== null && known === null && formats.format === rawFormat)
     await sample.throughout("full", meanBytes(values), ({ value }) => value && values.push(Buffer.from(value)));
   const registeredKeys = (own: readonly Buffer[]) => schemas.keyFormatOf(topic, own);
   const definition =
     declared && (await inferredDefinition(declared, { keys, values, format: formats.format, registeredKeys }));
-  return { ...formats, definition, records, latenessMs: lateness.msMax };
+  return { ...formats, definition, records, hasTombstones, latenessMs: lateness.msMax };
 }
 
 /** A table's definition with all its columns. Null if some have to be inferred, and the topic has no row yet. */
@@ -280,7 +292,8 @@ async function plainFormats(
     majority += objects.add((value as Buffer).toString(), partition, olderFieldsMax) ? 1 : -1;
   });
   const format = majority >= 0 || newest !== rawFormat ? jsonFormat(objects) : rawFormat;
-  return { format, newest, times: format === rawFormat ? new Map<string, TimeColumn>() : objects.times };
+  if (format === rawFormat) return { format, newest, times: new Map() };
+  return { format, newest, times: objects.times, numbers: objects.numbers };
 }
 
 /** Keys and the values of headers are strings if those of all these records are text, and otherwise bytes. */

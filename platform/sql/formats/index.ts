@@ -1,9 +1,11 @@
 // The formats that a table's option `format` can name.
+
 import { SqlError } from "../errors.ts";
 import { avroConfluent } from "./avro/avro-confluent.ts";
 import { avroFormat } from "./avro/avro-format.ts";
 import { debeziumAvroConfluent } from "./avro/debezium-avro-confluent.ts";
 import { csvFormat } from "./csv/csv-format.ts";
+import { connectJson, debeziumConnectJson } from "./debezium/connect-json.ts";
 import { debeziumConfluent } from "./debezium/debezium-confluent.ts";
 import type { Format } from "./format.ts";
 import { canalJson, debeziumJson, maxwellJson, oggJson } from "./json/change-formats.ts";
@@ -32,6 +34,8 @@ export const formatsWith = (registry: SessionRegistry): readonly Format[] => [
   avroConfluent(registry),
   debeziumAvroConfluent(registry),
   debeziumConfluent(registry),
+  connectJson,
+  debeziumConnectJson,
   protobufFormat,
   protobufConfluent(registry),
   jsonConfluent(registry),

@@ -51,7 +51,8 @@ export function unknownFunction(name: string, at: Place): SqlError {
   if (aggregateFunction(upper) !== null)
     return new SqlError("validate", `${upper} is an aggregate function, which cannot stand here`, at);
   const near = [...byName.keys()].filter((each) => /^[A-Z]/.test(each) && isNear(each, upper)).slice(0, 3);
-  const hint = near.length === 0 ? "docs/reference/sql-functions.md lists the functions" : `did you mean ${near.join(" or ")}?`;
+  const hint =
+    near.length === 0 ? "docs/reference/sql-functions.md lists the functions" : `did you mean ${near.join(" or ")}?`;
   return new SqlError("validate", `there is no function ${name}; ${hint}`, at);
 }
 

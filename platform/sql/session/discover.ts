@@ -4,16 +4,17 @@
 import { isDefault, lacksCluster } from "../catalog/catalogs.ts";
 import { ColumnUses } from "../catalog/column-uses.ts";
 import type { CatalogTable } from "../catalog/table.ts";
-import { readForm, shownForm, type TopicForm, writtenForm } from "../catalog/topic-forms.ts";
+import { comparedNumbers, readForm, shownForm, type TopicForm, writtenForm } from "../catalog/topic-forms.ts";
 import type { SampleSize } from "../catalog/topic-sample.ts";
 import type { TablesOfTopic, TopicTables } from "../catalog/topic-tables.ts";
-import { recordsHint, rowsHint } from "../connectors/kafka/table-hints.ts";
+import { recordsHint, rowsHint, tombstonesHint } from "../connectors/kafka/table-hints.ts";
 import { SqlError } from "../errors.ts";
 import { isAggregate } from "../expressions/index.ts";
 import type { TableUse } from "../jobs/job-guard.ts";
 import { nodesOf } from "../syntax/nodes.ts";
 import type { InsertNode, Statement } from "../syntax/statements.ts";
 import type { PlacedCall, QueryNode, SelectNode } from "../syntax/tree.ts";
+import { isCharacter, quotedName } from "../types/index.ts";
 import type { Session } from "./session.ts";
 
 /** After a topic's name, this asks for a row for each record, even if the records are changes of a table. */
@@ -55,6 +56,17 @@ export async function discoverTopics(
   }
 }
 
+/** What the reader of `table` should know if it may expect the current rows. */
+function deletionsHint(name: string, { description, hasTombstones, rows }: TablesOfTopic, table: CatalogTable) {
+  if (table.primaryKey !== null) return rowsHint(name, description!);
+  // In a topic of change data capture, a message before each tombstone tells of the deletion.
+  const hasChanges = rows?.options.get("format")?.startsWith("debezium") === true;
+  return recordsHint(name, description!) ?? (hasTombstones === true && !hasChanges ? tombstonesHint(name) : null);
+}
+
+const textNumbersHint = (column: string, topic: string): string =>
+  `The column ${column} of ${topic} is read as a STRING, so its values are not compared as numbers. TRY_CAST(${quotedName(column)} AS DOUBLE) converts those that are numbers.`;
+
 /** The warnings for a statement that reads these tables, if it reads topics by their names. */
 export function topicHints(uses: readonly TableUse[], { state }: Session): string[] {
   const { found, tables } = state.catalogs.topics;
@@ -62,8 +74,13 @@ export function topicHints(uses: readonly TableUse[], { state }: Session): strin
     const name = path[2];
     const description = found.get(name)?.description;
     const isByName = state.catalogs.find(path)?.table === tables.get(name);
-    if (operation !== "read" || description === undefined || !isByName || name.endsWith(recordsSuffix)) return [];
-    return (table.primaryKey === null ? recordsHint : rowsHint)(topicOf(name), description) ?? [];
+    if (operation !== "read" || description === undefined || !isByName) return [];
+    const topic = found.get(name)!;
+    const hint = name.endsWith(recordsSuffix) ? null : deletionsHint(topicOf(name), topic, table);
+    const texts = comparedNumbers(topic, state.catalogs.topics.uses)
+      .filter(([column]) => table.columns.some((each) => each.name === column && isCharacter(each.type)))
+      .map(([column]) => textNumbersHint(column, topicOf(name)));
+    return [hint ?? [], texts].flat();
   });
   return [...new Set(hints)];
 }
@@ -84,10 +101,18 @@ function showsRowsAtOnce(statement: Statement, { state }: Session): boolean {
 type Choice = (topic: TablesOfTopic, name: string) => CatalogTable;
 
 /** The forms that need nothing but the records' values, and the others. Each list has the preferred form first. */
-const plainForms: readonly TopicForm[] = [{ times: "onlyUsed" }, { times: "none" }, { times: "none", isNewest: true }];
-const richForms: readonly TopicForm[] = [false, true].flatMap((hasEventTime) =>
-  (["used", "all"] as const).map((times) => ({ times, hasMetadata: true, hasEventTime })),
-);
+const numbersFirst = (forms: readonly TopicForm[]): TopicForm[] =>
+  [true, false].flatMap((hasNumbers) => forms.map((form) => ({ ...form, hasNumbers })));
+const plainForms = numbersFirst([{ times: "onlyUsed" }, { times: "none" }]).concat({ times: "none", isNewest: true });
+const richForms: readonly TopicForm[] = [
+  ...numbersFirst(
+    [false, true].flatMap((hasEventTime) =>
+      (["used", "all"] as const).map((times) => ({ times, hasMetadata: true, hasEventTime })),
+    ),
+  ),
+  // A statement that fails gets the last form, which has all that it names, and no time that it takes for a string.
+  { times: "used", hasMetadata: true, hasEventTime: true, hasNumbers: true },
+];
 
 function choicesFor(statement: Statement, { state }: Session): readonly (readonly Choice[])[] {
   if (statement.kind === "showCreate") return [[(topic) => shownForm(topic, false)]];
@@ -103,6 +128,7 @@ function choicesFor(statement: Statement, { state }: Session): readonly (readonl
       if (table?.kind === "view") parts.add(table.query);
     }
   }
+  state.catalogs.topics.uses = uses;
   const hasIdleTimeout = state.settings.has("table.exec.source.idle-timeout");
   const choice =
     (form: TopicForm, isNarrow: boolean): Choice =>
@@ -162,9 +188,7 @@ function chooseTables(statement: Statement, session: Session): boolean {
             [...tableNames(statement, session)].filter((name) => found.has(name) && isKeyed(found.get(name)!)),
           );
         }
-  // The statement fails. With the last form but one, it has all that it names, and no time that it takes for a string.
-  const choices = groups.at(-1)!;
-  apply(choices.at(-2) ?? choices[0]!, { ofTables: "rows", ofChanges: "rows" });
+  apply(groups.at(-1)!.at(-1)!, { ofTables: "rows", ofChanges: "rows" });
   return false;
 }
 

@@ -338,7 +338,7 @@ export class MaterializedTables {
       throw runError(`The job ${reader.name} reads ${job.name}. Stop it, or drop its materialized table, first.`);
     const login = await this.#login();
     await using topic = new TableTopic(storedTableOf(job.definition), login);
-    const warnings = await topic.readerWarnings();
+    const warnings = await topic.readerWarnings(job.definition.writerName ?? job.name);
     const dropped = this.#jobs.drop(job, login);
     await (guard?.stopped(job, dropped) ?? dropped);
     const { found, tables } = session.state.catalogs.topics;

@@ -280,3 +280,92 @@ describe("a Kafka table", () => {
     await running.close();
   });
 });
+
+const warningsOf = async (query: string): Promise<string> => {
+  const execution = await start({ "execution.runtime-mode": "batch" }, query);
+  await finalRows(execution);
+  return (execution.warnings ?? []).join("\n");
+};
+
+describe("numbers in strings", () => {
+  const rows = [
+    { id: "9", amount: "9.5", zip: "01067", local: "9,5" },
+    { id: "10", amount: "100", zip: "10115", local: "100" },
+    { id: "11", amount: "-25", zip: "20095", local: "25" },
+  ];
+  beforeAll(() =>
+    fill(
+      "cells",
+      rows.map((row) => JSON.stringify(row)),
+    ),
+  );
+
+  test.each([
+    ["SELECT MIN(amount), MAX(amount), SUM(amount), MAX(id) FROM cells", "-25.0 | 100.0 | 84.5 | 11"],
+    ["SELECT COUNT(*) FROM cells WHERE amount > 9", "2"],
+    ["SELECT amount, zip FROM cells ORDER BY id LIMIT 1", "9.5 | 01067"],
+    ["SELECT MIN(zip), MAX(amount || '!') FROM cells", "01067 | 9.5!"],
+    ["SELECT amount FROM cells WHERE id = '10'", "100"],
+  ])("%s", async (query, row) => {
+    expect(await batch(query)).toEqual([row]);
+    expect(await warningsOf(query)).toBe("");
+  });
+
+  test.each(["SELECT MAX(`local`) FROM cells", "SELECT MAX(amount) FROM cells WHERE amount LIKE '%5'"])(
+    "%s warns that it compares strings",
+    async (query) => expect(await warningsOf(query)).toContain("is read as a STRING"),
+  );
+});
+
+describe("Connect's JSON with schemas", () => {
+  const field = (name: string, type: string, more = {}) => ({ field: name, type, optional: true, ...more });
+  const struct = (...fields: readonly object[]) => ({ type: "struct", optional: true, fields });
+  const price = field("price", "bytes", { name: "org.apache.kafka.connect.data.Decimal", parameters: { scale: "2" } });
+  const row = struct(field("id", "int32"), price, field("since", "int32", { name: "io.debezium.time.Date" }));
+  const wrapped = (schema: object, payload: object | null): string => JSON.stringify({ schema, payload });
+  const key = (id: number): string => wrapped(struct(field("id", "int32")), { id });
+  const [before, after] = ["before", "after"].map((name) => ({ ...row, field: name }));
+  const message = struct(
+    before!,
+    after!,
+    { ...struct(field("table", "string")), field: "source" },
+    field("op", "string"),
+  );
+  const change = (op: string, id: number, cents: string) => ({
+    key: key(id),
+    value: wrapped(message, { before: null, after: { id, price: cents, since: 20513 }, source: { table: "t" }, op }),
+  });
+
+  test("changes are the rows of their table, unless the statement names the payload", async () => {
+    const changes = [
+      change("r", 1, "AGQ="),
+      change("r", 2, "AGQ="),
+      change("u", 1, "BOI="),
+      { key: key(2), value: null },
+    ];
+    await fill("captured", changes);
+    expect(await batch("SELECT * FROM captured")).toEqual(["1 | 12.50 | 2026-03-01"]);
+    expect(await batch("SELECT COUNT(payload.op) FROM captured")).toEqual(["3"]);
+    expect(await warningsOf("SELECT COUNT(payload.op) FROM captured")).toBe("");
+  });
+
+  test("other structs are rows, and a column that a record lacks is counted", async () => {
+    await fill("copied", [
+      { value: wrapped(struct(field("id", "int32")), { id: 1 }), timestamp: Date.now() - 1000 },
+      { value: wrapped(row, { id: 2, price: "BOI=", since: 20513 }), timestamp: Date.now() },
+    ]);
+    expect(await batch("SELECT COUNT(*), SUM(price) FROM copied")).toEqual(["2 | 12.50"]);
+    expect(engine.jobs.all().at(-1)!.status.changedValues).toMatchObject([
+      { count: 1, reason: /lacks the column price/ },
+    ]);
+  });
+});
+
+test("a tombstone in a topic that is no table gives a warning", async () => {
+  await fill("removed", [
+    { key: "1", value: '{"id":1}' },
+    { key: "1", value: null },
+  ]);
+  expect(await warningsOf("SELECT * FROM removed")).toContain("has tombstones");
+  expect(await warningsOf("SELECT * FROM `removed$records`")).toBe("");
+});

@@ -16,6 +16,10 @@ export function recordsHint(topic: string, { definition, isCompacted, readsRecor
     : hint;
 }
 
+/** For a reader that gets a row for each record, and none for a tombstone. */
+export const tombstonesHint = (topic: string): string =>
+  `The topic ${topic} has tombstones, but is not known as a table, so the rows of deleted keys are read too. For the current rows, create a table with 'connector' = 'upsert-kafka'. \`${topic}$records\` reads the records without this warning.`;
+
 /** For a reader of the current rows. A topic that is compacted and has a retention too is meant to lose its old rows. */
 export function rowsHint(topic: string, { definition, expires, isCompacted }: TableDescription): string | null {
   if (definition === null || isCompacted || !expires) return null;

@@ -5,14 +5,14 @@ import { type RegisteredData, registeredData } from "@blumfeld/connect/registere
 import { type RecordRules, RegistryClient, type RegistryConnection, rulesFor } from "@blumfeld/registry/client";
 import { prefixBytes } from "@blumfeld/registry/framing";
 import { SqlError } from "../../errors.ts";
-import { asTombstone, rowKinds } from "../../operators/index.ts";
+import { rowKinds } from "../../operators/index.ts";
 import { type Field, typeText } from "../../types/index.ts";
-import type { Row, Value } from "../../values/value.ts";
+import type { Value } from "../../values/value.ts";
 import { changeCounter } from "../base/changed-values.ts";
 import type { Format, FormatTable, RowReader, RowTaker } from "../format.ts";
-import { debeziumChanges } from "../json/debezium-changes.ts";
 import { registryOptions, type SessionRegistry, schemaIdOf } from "../registry/registry-options.ts";
-import { converterOf, missingAsNull, type OnMisfit, rowConverter } from "./values.ts";
+import { keyReader, messageReader, type RowTarget, type StructReader, structReader } from "./message-rows.ts";
+import { converterOf, missingAsNull, type OnMisfit } from "./values.ts";
 
 const name = "debezium-confluent";
 
@@ -39,26 +39,24 @@ export interface MessageOptions {
   readonly other?: { takes(text: string): boolean; readonly reader: RowReader };
 }
 
-type Read = (struct: unknown, take: RowTaker) => void;
-
 /** Reads Debezium's messages, and the keys of their tombstones. */
 export class MessageReader implements RowReader {
   readonly registry: RegistryConnection;
   readonly #table: FormatTable;
-  readonly #columns: readonly Field[];
+  readonly #target: RowTarget;
   readonly #options: MessageOptions;
   readonly #client: RegistryClient;
   /** The schemas by their ids. Null: the records of this schema are left to the other reader. */
   readonly #schemas = new Map<number, RegisteredData | null>();
   readonly #rules = new Map<number, RecordRules>();
   readonly #fetching = new Map<number, Promise<void>>();
-  readonly #messageReads = new WeakMap<Schema, Read>();
-  readonly #keyReads = new WeakMap<Schema, Read>();
+  readonly #messageReads = new WeakMap<Schema, StructReader>();
+  readonly #keyReads = new WeakMap<Schema, StructReader>();
 
   constructor(table: FormatTable, wanted: readonly number[], options: MessageOptions) {
     this.registry = options.connection;
     this.#table = table;
-    this.#columns = wanted.map((place) => table.columns[place]!);
+    this.#target = { table, columns: wanted.map((place) => table.columns[place]!), onMisfit: options.onMisfit };
     this.#options = options;
     this.#client = new RegistryClient(options.connection);
   }
@@ -103,7 +101,7 @@ export class MessageReader implements RowReader {
     },
     read: (key, take) => {
       if (key !== null && this.#schemas.get(schemaIdOf(key) ?? -1))
-        this.#read(key, this.#keyReads, (schema) => this.#keyRead(schema), take);
+        this.#read(key, this.#keyReads, (schema) => keyReader(schema, this.#target), take);
     },
   };
 
@@ -125,7 +123,12 @@ export class MessageReader implements RowReader {
     return fetching;
   }
 
-  #read(bytes: Buffer, reads: WeakMap<Schema, Read>, make: (schema: Schema) => Read, take: RowTaker): void {
+  #read(
+    bytes: Buffer,
+    reads: WeakMap<Schema, StructReader>,
+    make: (schema: Schema) => StructReader,
+    take: RowTaker,
+  ): void {
     // The rows are passed on afterwards, so that an error of the query is not reported as one of the record.
     const changes: Parameters<RowTaker>[] = [];
     try {
@@ -145,26 +148,9 @@ export class MessageReader implements RowReader {
     for (const [kind, row] of changes) take(kind, row);
   }
 
-  #messageRead(message: Schema, id: number): Read {
-    const { isUnwrapped, onMisfit } = this.#options;
-    const converterFor = (schema: Schema) =>
-      rowConverter(schema, this.#columns, onMisfit, (each) => this.#missing(each, id));
-    if (isUnwrapped === true) {
-      const convert = converterFor(message);
-      return (struct, take) => take(rowKinds.insert, convert(struct));
-    }
-    const rowOf = (field: string): ((struct: unknown) => Row | null) => {
-      const schema = message.fields?.find((each) => each.name === field)?.schema;
-      if (schema === undefined) return () => null;
-      const convert = converterFor(schema);
-      return (struct) => (struct === null ? null : convert(struct));
-    };
-    const toBefore = rowOf("before");
-    const toAfter = rowOf("after");
-    return (struct, take) => {
-      const { after, before, op } = struct as Readonly<Record<string, Value>>;
-      debeziumChanges({ op, before: toBefore(before), after: toAfter(after) }, take, this.#table);
-    };
+  #messageRead(message: Schema, id: number): StructReader {
+    const readerOf = this.#options.isUnwrapped === true ? structReader : messageReader;
+    return readerOf(message, this.#target, (column) => this.#missing(column, id));
   }
 
   /** A column that was added to the database's table has its default in the rows that were there before. */
@@ -179,15 +165,6 @@ export class MessageReader implements RowReader {
     if (field?.schema.defaultValue === undefined) return missingAsNull(column);
     return converterOf(field.schema, column, onMisfit)(field.schema.defaultValue);
   }
-
-  #keyRead(schema: Schema): Read {
-    const key = this.#table.appliedKey ?? [];
-    // A tombstone says nothing about a table whose primary key has other columns than the record's key.
-    if (schema.fields?.length !== key.length || !schema.fields.every((field) => key.includes(field.name)))
-      return () => {};
-    const convert = rowConverter(schema, this.#columns, this.#options.onMisfit, () => null);
-    return (struct, take) => take(rowKinds.delete, asTombstone(convert(struct)));
-  }
 }
 
 /** As in Flink, a value that does not fit its declared column does not fail the job. It is counted. */
@@ -196,7 +173,7 @@ export const countedIn =
   (column, shown, substitute) =>
     changeCounter(table, column.name, column.type, substitute)(shown);
 
-const refuse: OnMisfit = ({ name: column, type }, shown) => {
+export const refuse: OnMisfit = ({ name: column, type }, shown) => {
   throw new Error(
     `the column ${column} has the value ${shown.slice(0, 100)}, which ${typeText(type)} cannot hold: copy the statement that SHOW CREATE TABLE prints, and declare the column as STRING`,
   );

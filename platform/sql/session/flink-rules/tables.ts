@@ -11,6 +11,11 @@ const onlyHere: ReadonlyMap<string, string> = new Map([
   ["windowed", "Let the writer put the window into the value, and read the key as raw BYTES."],
   ["json-confluent", "Write the topic as json or avro-confluent."],
   ["protobuf-confluent", "Write the topic as protobuf or avro-confluent."],
+  ["connect-json", "Write the topic as avro-confluent, or as json with schemas.enable=false."],
+  [
+    "debezium-connect-json",
+    "Use debezium-json with 'debezium-json.schema-include', and decimals and dates as strings.",
+  ],
   ["debezium-confluent", "Use debezium-avro-confluent, with REPLICA IDENTITY FULL in PostgreSQL."],
 ]);
 

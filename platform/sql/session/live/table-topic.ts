@@ -1,4 +1,5 @@
 // The topic that has the rows of a materialized table.
+
 import {
   Admin,
   aclOperations,
@@ -12,17 +13,20 @@ import type { CatalogTable } from "../../catalog/table.ts";
 import { adminOptionsOf, type ClusterLogin } from "../../connectors/kafka/cluster-login.ts";
 import { definitionOf } from "../../connectors/kafka/result-topic.ts";
 import { TableOptions } from "../../connectors/table-options.ts";
+import { shortName } from "../../jobs/job-host.ts";
 
 const groupsMsMax = 5000;
 
 export class TableTopic {
   readonly #table: CatalogTable;
   readonly #name: string;
+  readonly #transactionalIdPrefix: string;
   readonly #admin: Admin;
 
   constructor(table: CatalogTable, login: ClusterLogin | undefined) {
     this.#table = table;
     this.#name = table.options.get("topic")!;
+    this.#transactionalIdPrefix = table.options.get("sink.transactional-id-prefix") ?? this.#name;
     this.#admin = new Admin(
       adminOptionsOf(new TableOptions("upsert-kafka", table.options).below("properties."), login),
     );
@@ -78,12 +82,14 @@ export class TableTopic {
   }
 
   /** Names the groups that read the topic, as far as the user may see them. Deleting the topic deletes their offsets. */
-  async readerWarnings(): Promise<string[]> {
+  async readerWarnings(jobName: string): Promise<string[]> {
     const consequence =
       "Their copies, such as lake tables, keep the old rows, and would get those of a new table with this name in addition. Remove the copies before you create it again.";
+    // The table's own writer stores the number of its last checkpoint in a group.
+    const ownGroup = `${this.#transactionalIdPrefix}-${shortName(jobName)}`;
     try {
       const readers = (await listReadingGroups(this.#admin, { timeoutMs: groupsMsMax }))
-        .filter(({ topics }) => topics.has(this.#name))
+        .filter(({ groupId, topics }) => topics.has(this.#name) && groupId !== ownGroup)
         .map(({ groupId }) => groupId);
       return readers.length === 0
         ? []
