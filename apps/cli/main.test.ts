@@ -1,4 +1,5 @@
 // Tests the command line itself: help, usage errors, exit codes, completion. Each command has tests of its own.
+
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -6,6 +7,7 @@ import { join } from "node:path";
 import type { CliIo } from "@blumfeld/terminal/io";
 import { expect, test } from "vitest";
 import { commandTable } from "./command-table.ts";
+import { helpGroups, unlistedCommands } from "./help-groups.ts";
 import { runBlum } from "./main.ts";
 
 interface Run {
@@ -48,18 +50,41 @@ test.each([
 });
 
 test("help for what is no command says so", async () => {
-  expect(await blum("help", "topics")).toMatchObject({
+  expect(await blum("help", "topix")).toMatchObject({
     code: 2,
-    error: expect.stringContaining("unknown command 'topics'"),
+    error: expect.stringContaining("unknown command 'topix'"),
   });
 });
 
-test("help names every command and ends well", async () => {
+test("help names every command for people in one group, and fits on a screen", async () => {
   const { code, out } = await blum("--help");
   expect(code).toBe(0);
-  for (const { name, summary } of commandTable)
-    expect(out).toMatch(new RegExp(`${name} .*${summary.split(/[,:]/)[0]}`));
-  expect(out).toContain("Examples:");
+  const grouped = helpGroups.flatMap(({ names }) => names);
+  expect([...grouped, ...unlistedCommands].sort()).toEqual(commandTable.map(({ name }) => name).sort());
+  for (const name of grouped) expect(out).toMatch(new RegExp(` ${name}(,|$| {2})`, "m"));
+  expect(out).toContain("  produce    write records into a topic");
+  expect(out.split("\n").length).toBeLessThanOrEqual(42);
+});
+
+test.each([
+  ["status --help", "doctor --help"],
+  ["help status", "doctor --help"],
+  ["version", "--version"],
+  ["ls --help", "topic list --help"],
+  ["topics ls --help", "topic list --help"],
+  ["group show --help", "group describe --help"],
+  ["connector describe --help", "connector status --help"],
+])("%s means %s", async (guess, meant) => {
+  expect(await blum(...guess.split(" "))).toEqual({ ...(await blum(...meant.split(" "))), code: 0 });
+});
+
+test("an unknown option leads to the help of its own command, where the connection comes last", async () => {
+  expect((await blum("topic", "list", "--wrong")).error).toContain("blum topic list --help");
+  expect((await blum("topic", "create", "--help")).out).toMatch(/--if-not-exists.*Connection options:.*--bootstrap/s);
+});
+
+test("stop says how to stop", async () => {
+  expect(await blum("stop")).toMatchObject({ code: 2, error: expect.stringContaining("Ctrl+C") });
 });
 
 test.each(commandTable.map(({ name }) => [name]))("%s teaches with examples", async (name) => {

@@ -6,28 +6,53 @@ import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode, processIo } from "@blumfeld/terminal/io";
 import { Command } from "commander";
 import { commandTable } from "./command-table.ts";
+import { commandsHelp } from "./help-groups.ts";
 import { kafkaToolTable, toolsWithoutCounterpart } from "./kafka-scripts/tool-table.ts";
-import { inherit, programWithoutCommands, runProgram } from "./program.ts";
+import { inherit, programDescription, programWithoutCommands, runProgram } from "./program.ts";
+import { withCommandName } from "./synonyms.ts";
 
 /** Runs the command that the arguments name. Returns its exit code. */
 export async function runBlum(given: readonly string[], io: CliIo): Promise<number> {
-  const args = withHelpBehind(given);
+  const args = withHelpBehind(withCommandName(given));
   const called = args.find((arg) => !arg.startsWith("-"));
   const row = rowOf(called);
   return runProgram(args, io, () => {
+    if (called === "stop") throw noStopCommand();
     const instead = toolsWithoutCounterpart.get(toolNameOf(called));
     if (instead !== undefined) throw new CliFailure(instead);
     return createProgram(io, row);
   });
 }
 
+const noStopCommand = (): CliFailure =>
+  new CliFailure(
+    "there is no command stop",
+    "press Ctrl+C where `blum start` runs; `blum kafka-server-stop` stops all brokers of this machine",
+    exitCode.usage,
+  );
+
+const topHelp = (): string => `Usage: blum COMMAND [options]
+
+${programDescription}
+
+${commandsHelp(commandTable)}
+Examples:
+  blum start                                  a broker on 127.0.0.1:9092, data in ./blumfeld-data
+  echo hello | blum produce orders
+  blum consume orders --exit
+
+Each command explains itself: blum topic --help. blum --version shows the version.
+Kafka's own tools are here by their names and options: blum kafka-topics --list, blum kafka-console-consumer …
+`;
+
 /**
  * Turns `blum help topic create` into `blum topic create --help`. `blum` loads only the command that comes first, and only a loaded command can show its
  * options.
  */
 function withHelpBehind(args: readonly string[]): readonly string[] {
-  const [first, ...names] = args;
-  if (first !== "help" || names.length === 0) return args;
+  const [first, ...words] = args;
+  if (first !== "help" || words.length === 0) return args;
+  const names = withCommandName(words);
   return rowOf(names[0]) === undefined ? names : [...names, "--help"];
 }
 
@@ -51,6 +76,7 @@ function kafkaToolOf(called: string | undefined): CommandRow | undefined {
  */
 export async function createProgram(io: CliIo, loaded: CommandRow | undefined): Promise<Command> {
   const program = programWithoutCommands(io);
+  program.helpInformation = topHelp;
   // The subcommands of `blum ksql` have ksqlDB's options, such as --version and -d, each with a meaning of its own.
   if (loaded?.name === "ksql") program.enablePositionalOptions();
   for (const row of loaded === undefined || commandTable.includes(loaded) ? commandTable : [loaded]) {

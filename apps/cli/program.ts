@@ -3,30 +3,35 @@
 import { version } from "@blumfeld/core/base";
 import { withLocalExamples } from "@blumfeld/host/system";
 import { errorColors } from "@blumfeld/terminal/colors";
+import { connectionHeading } from "@blumfeld/terminal/command-row";
 import { printFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode } from "@blumfeld/terminal/io";
 import { plainText } from "@blumfeld/terminal/plain-text";
-import { Command, CommanderError } from "commander";
+import { Command, CommanderError, Help, type Option } from "commander";
+import { withOwnNames } from "./synonyms.ts";
 
-const examples = `
-Examples:
-  blum start                                  a broker on 127.0.0.1:9092, data in ./blumfeld-data
-  blum topic create orders --partitions 3
-  echo hello | blum produce orders
-  blum consume orders --from beginning
-
-Each command explains itself: blum topic --help
-Kafka's own tools are here by their names and options: blum kafka-topics --list, blum kafka-console-consumer …`;
+export const programDescription = "Kafka without a JVM: a broker, and the tools to work with any Kafka cluster.";
 
 export function programWithoutCommands(io: CliIo): Command {
   const program = new Command("blum")
-    .description("Kafka without a JVM: a broker, and the tools to work with any Kafka cluster.")
+    .description(programDescription)
     .version(version)
     .showHelpAfterError("(blum --help shows all commands)")
-    .addHelpText("after", examples);
+    .configureHelp({ groupItems: withConnectionLast });
   program.configureOutput({ writeOut: (text) => io.out(withLocalExamples(text)), writeErr: (text) => io.error(text) });
   program.exitOverride();
   return program;
+}
+
+/** Most commands declare the options of the connection first, but a reader looks for the command's own. */
+function withConnectionLast<Item extends Command | Option>(
+  all: Item[],
+  visible: Item[],
+  headingOf: (item: Item) => string,
+): Map<string, Item[]> {
+  const groups = new Help().groupItems(all, visible, headingOf);
+  const isLast = ([heading]: readonly [string, Item[]]): number => Number(heading === connectionHeading);
+  return new Map([...groups].sort((one, other) => isLast(one) - isLast(other)));
 }
 
 /** Runs the program that `create` makes, and returns its exit code. Any error becomes a sentence on standard error. */
@@ -37,7 +42,7 @@ export async function runProgram(
 ): Promise<number> {
   try {
     const program = await create();
-    await program.parseAsync(args, { from: "user" });
+    await program.parseAsync(withOwnNames(program, args), { from: "user" });
     return Number(process.exitCode ?? exitCode.ok);
   } catch (error) {
     if (error instanceof CommanderError) return error.exitCode === 0 ? exitCode.ok : exitCode.usage;
@@ -53,7 +58,8 @@ export async function runProgram(
  * Gives a command and its subcommands the settings of `parent` for output and errors. commander does not do this by itself for commands that are added with
  * `addCommand`.
  */
-export function inherit(command: Command, parent: Command): void {
-  command.copyInheritedSettings(parent);
-  for (const child of command.commands) inherit(child, command);
+export function inherit(command: Command, parent: Command, parentPath = parent.name()): void {
+  const path = `${parentPath} ${command.name()}`;
+  command.copyInheritedSettings(parent).showHelpAfterError(`(${path} --help shows its usage)`);
+  for (const child of command.commands) inherit(child, command, path);
 }

@@ -7,3 +7,6 @@ export interface CommandRow {
   readonly summary: string;
   load(io: CliIo): Promise<Command>;
 }
+
+/** The help of a command lists the options that name the cluster under this heading, after its own. */
+export const connectionHeading = "Connection options:";

@@ -25,11 +25,15 @@ interface ThrownError extends Error {
   readonly isInvalidInput: boolean;
 }
 
+export const refusedNextStep = "`blum start` starts one; --bootstrap HOST:PORT names another";
+
 /** The text for any error that ends a command. Unexpected errors keep their stack trace, because they are bugs. */
 export function printFailure(error: unknown): FailureText {
   if (error instanceof CliFailure)
     return { message: error.message, nextStep: error.nextStep, exitCode: error.exitCode };
   const { code, isInvalidInput, name, message, stack, nextStep } = error as Partial<ThrownError>;
+  if (name === "KafkaError" && message?.includes("ECONNREFUSED") === true)
+    return { message, nextStep: systemFailures.ECONNREFUSED!, exitCode: exitCode.failed };
   // Errors that Blumfeld's packages write for users have a `nextStep`: the text that says what the user should do. It is empty if there is nothing to do.
   if (typeof nextStep === "string")
     return {
@@ -48,7 +52,7 @@ const systemFailures: Readonly<Record<string, string>> = {
   EACCES: "check the permissions there, or run as another user",
   EADDRINUSE: "stop what listens there, or choose another address with --listen HOST:PORT",
   EADDRNOTAVAIL: "choose an address of this machine with --listen HOST:PORT",
-  ECONNREFUSED: "is a broker running there? `blum start` starts one; --bootstrap HOST:PORT names another",
+  ECONNREFUSED: `is a broker running there? ${refusedNextStep}`,
   EISDIR: "a directory was given where a file is read; name the file",
   ELOOP: "check the path: its links lead in a circle",
   EMFILE: "raise the limit of open files (ulimit -n)",

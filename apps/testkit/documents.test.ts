@@ -7,7 +7,10 @@ import { expect, test } from "vitest";
 import * as testkit from "./index.ts";
 import "./matchers/vitest.ts";
 
-const page = readFileSync(join(dirname(fileURLToPath(import.meta.url)), "..", "..", "docs", "apps", "testkit.md"), "utf8");
+const page = readFileSync(
+  join(dirname(fileURLToPath(import.meta.url)), "..", "..", "docs", "apps", "testkit.md"),
+  "utf8",
+);
 const blocksOf = (language: string): string[] =>
   [...page.matchAll(new RegExp(`\`\`\`${language}\\n([\\s\\S]*?)\`\`\``, "g"))].map(([, text]) => text!);
 

@@ -85,7 +85,7 @@ export type PairSource =
 export function parseSettings<D extends Definitions>(
   definitions: D,
   source: PairSource,
-  options: { readonly unknownNames?: "keep" | "refuse" } = {},
+  options: { readonly unknownNames?: "keep" | "refuse"; readonly resource?: "topic" | "group" } = {},
 ): ParseOutcome<D> {
   const given = new Map<string, Given>();
   const unknown = new Map<string, string>();
@@ -101,7 +101,7 @@ export function parseSettings<D extends Definitions>(
       unknown.set(name, written);
       if (optionRuleFor(rules, name) !== null) continue;
       const strange = unknownName(definitions, name, written);
-      if (options.unknownNames === "refuse") problems.set(name, strange);
+      if (options.unknownNames === "refuse") problems.set(name, inKafkasWords(strange, options.resource));
       else if (!isPrefixed(name)) warnings.set(name, strange);
       continue;
     }
@@ -165,6 +165,12 @@ function unknownName(definitions: Definitions, name: string, written: string): S
   const near = nearestName(name, Object.keys(definitions));
   const nextStep = near === null ? "check its spelling or remove it" : `did you mean ${near}?`;
   return problem(name, looksSecret(name) ? "[hidden]" : written, "is not a known setting", nextStep);
+}
+
+/** Tests of Kafka's clients search the broker's message for these words. */
+function inKafkasWords(unknown: SettingProblem, resource: string | undefined): SettingProblem {
+  if (resource === undefined) return unknown;
+  return { ...unknown, message: `Unknown ${resource} config name: ${unknown.name}; ${unknown.nextStep}` };
 }
 
 /** Whether a setting without a definition is a secret, judged by its name. */

@@ -1,6 +1,7 @@
 // `blum start --brokers N`: a whole cluster on this machine, with a balancer. A larger N than the last time adds brokers,
 // and a smaller one drains the last ones.
 
+import { dirname, join } from "node:path";
 import { Admin } from "@blumfeld/client";
 import { isLoopback } from "@blumfeld/core/model/settings";
 import { Drainage } from "../balance/drainage.ts";
@@ -48,7 +49,14 @@ export class LocalCluster implements Nodes {
     this.processes = files.nodes.map(
       ({ nodeId, propertiesFile }) =>
         new NodeProcess(
-          { nodeId, args: ["--config", propertiesFile], environment, label: (line) => `node-${nodeId} | ${line}` },
+          {
+            nodeId,
+            args: ["--config", propertiesFile],
+            environment,
+            pidFile: join(dirname(propertiesFile), "pid"),
+            stoppedText: `was stopped, and stays down. To start it again: blum start --config ${propertiesFile}`,
+            label: (line) => `node-${nodeId} | ${line}`,
+          },
           supervision,
         ),
     );

@@ -1,8 +1,9 @@
 // Runs a node in a process of its own, and restarts it if it dies. If the supervisor dies, its nodes stop by themselves,
 // because their standard input ends.
 
-import { existsSync } from "node:fs";
+import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { errorMessage } from "@blumfeld/core/base";
 import type { BrokerSettings } from "@blumfeld/core/model/settings";
 import { awaitLock, FileDisk } from "@blumfeld/host/disk";
 import { Child, endText, ownCommand, Restarter, type Run, type RunEvents } from "@blumfeld/host/process";
@@ -49,6 +50,10 @@ export interface NodeCommand {
   readonly args: readonly string[];
   readonly environment?: Readonly<Record<string, string>>;
   readonly restartMs?: number;
+  /** The file that has the id of the node's process while it runs. */
+  readonly pidFile?: string;
+  /** If set, a node that somebody has stopped cleanly stays down, and the log says this. A crashed one restarts anyway. */
+  readonly stoppedText?: string;
   /** Marks a line of the log as this node's. */
   label(line: string): string;
 }
@@ -78,6 +83,7 @@ export class NodeProcess {
       delayMs: node.restartMs,
       onRestart: (how, delayMs) => this.#say(`ended ${how}; starts again in ${delayMs} ms`),
       onReadyAgain: () => this.#say("ready again"),
+      onFinished: () => this.#say(node.stoppedText!),
     });
   }
 
@@ -111,6 +117,7 @@ export class NodeProcess {
 
   #run(events: RunEvents): Run {
     const { args, command } = ownCommand();
+    const { pidFile, stoppedText } = this.#node;
     const child = new Child({
       command,
       args: [...args, "start", ...this.#node.args, "--json", "--log-level", this.#options.logLevel],
@@ -122,6 +129,7 @@ export class NodeProcess {
       onOutput: (line) => {
         if (!line.includes('"ready":true')) return this.#say(line);
         this.ready = JSON.parse(line) as ReadyNode;
+        if (pidFile !== undefined) this.#writePid(pidFile, child.pid);
         events.ready();
       },
       onError: (line) => {
@@ -129,14 +137,26 @@ export class NodeProcess {
         this.#say(line);
       },
       onExit: (code, signal) => {
+        const staysDown = stoppedText !== undefined && code === 0 && this.ready !== null && this.#stopped === null;
         this.#child = null;
         this.ready = null;
-        events.ended(endText(code, signal));
+        if (pidFile !== undefined) rmSync(pidFile, { force: true });
+        if (staysDown) events.finished();
+        else events.ended(endText(code, signal));
       },
     });
     this.#child = child;
     this.tellRegistry();
     return child;
+  }
+
+  /** A full disk must not stop a cluster for the sake of this file. */
+  #writePid(file: string, pid: number | undefined): void {
+    try {
+      writeFileSync(file, `${pid}\n`);
+    } catch (error) {
+      this.#say(`${file} cannot be written: ${errorMessage(error)}`);
+    }
   }
 
   #say(line: string): void {

@@ -9,6 +9,7 @@ import { Command, Option } from "commander";
 import { exitIfNoticed, named, noticesText } from "../base/notice-text.ts";
 import { configErrors, storeConnector } from "../connect/connector-calls.ts";
 import { readConnectorFile } from "../connect/connector-file.ts";
+import { deleteConnector } from "../connect/delete-connector.ts";
 import { dryRun } from "../connect/dry-run.ts";
 import type { newPlugIn } from "../connect/plug-in/new-plug-in.ts";
 import { clientAt, clientOf, type WorkerFlags, withWorker, workerAddress } from "../connect/worker-flags.ts";
@@ -25,6 +26,7 @@ Examples:
   blum connector restart orders --failed        only what has failed
   blum connector offsets orders                 its committed offsets
   blum connector offsets orders --reset         from the beginning again; stop it first
+  blum connector delete orders --purge          with its offsets, and its slot in the database
   blum connector new order-sink --kind sink     a plug-in of your own, in TypeScript
 
 list and status have the exit code ${exitCode.failed} if they show a notice about missing, repeated or doubtful data.`;
@@ -35,6 +37,7 @@ interface ConnectorFlags extends WorkerFlags {
   readonly all?: boolean;
   readonly dryRun?: boolean;
   readonly reset?: boolean;
+  readonly purge?: boolean;
 }
 
 export function createConnectorCommand(io: CliIo): Command {
@@ -80,9 +83,10 @@ export function createConnectorCommand(io: CliIo): Command {
       const query = `includeTasks=true&onlyFailed=${flags.failed === true}`;
       return act(io, flags, "POST", `${pathOf(name)}/restart?${query}`, `restarted ${name}`);
     });
-  add("delete <name>", "delete a connector; its offsets stay").action((name: string, flags: ConnectorFlags) =>
-    act(io, flags, "DELETE", pathOf(name), `deleted ${name}`),
-  );
+  add("delete <name>", "delete a connector, and name what stays in its database")
+    .option("--purge", "also remove its offsets and its replication slot; its topics stay")
+    .option("--dry-run", "show what would be removed and what would stay")
+    .action(async (name: string, flags: ConnectorFlags) => deleteConnector(io, await clientOf(io, flags), name, flags));
   add("offsets <name>", "show a connector's committed offsets")
     .option("--reset", "delete the offsets of a stopped connector, so that it starts from the beginning")
     .action((name: string, flags: ConnectorFlags) => offsets(io, name, flags));

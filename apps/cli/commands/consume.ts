@@ -10,9 +10,10 @@ import {
   type TopicPartitionInput,
 } from "@blumfeld/client";
 import { pipelinedCalls, sideBySide } from "@blumfeld/core/base";
-import { asUsage, withConnection } from "@blumfeld/terminal/connection/connection";
+import { asUsage, timeoutMsOf, withConnection } from "@blumfeld/terminal/connection/connection";
 import { collect } from "@blumfeld/terminal/connection/flags";
 import { placeOption } from "@blumfeld/terminal/connection/place-options";
+import { reportingRefusal } from "@blumfeld/terminal/connection/refusal";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode } from "@blumfeld/terminal/io";
 import { describeRate, OutputSink, ProgressLine } from "@blumfeld/terminal/records/streams";
@@ -26,6 +27,7 @@ import { withRegistryAddress } from "../schema/registry-flags.ts";
 
 interface ConsumeFlags extends PropertyFlags, SchemaFlags {
   readonly decode?: boolean;
+  readonly payload?: boolean;
   readonly from?: string;
   readonly until?: string;
   readonly exit?: boolean;
@@ -47,7 +49,8 @@ Examples:
   blum consume orders --from @2024-03-01 --until @2024-03-02
   blum consume orders -c 5 -f '%t-%p@%o %k: %s (%T)\\n'
   blum consume orders -e --json --decode | jq .value
-  blum consume orders -G billing                           as a member of a group: resumes at the group's offsets
+  blum consume orders -G billing -e                        what the group has not read yet; commits its offsets
+  blum consume shop.public.products -e --payload           a connector's records without their schemas
 
 Format: %t topic, %p partition, %o offset, %k key, %s value, %T timestamp, %h headers, %K %S lengths, %R length in 4 bytes.
 
@@ -74,6 +77,7 @@ export function createConsumeCommand(io: CliIo): Command {
     .option("--isolation <level>", "read_committed or read_uncommitted (default)")
     .option("--raw", "print the stored bytes of keys and values that have a schema")
     .option("--decode", "decode them with --json too")
+    .option("--payload", "of Connect's JSON with schemas, print only the payload, with readable decimals and dates")
     .option("-q, --quiet", "print only records")
     .option("-X, --property <name=value>", "a consumer setting by Kafka's name; may be repeated", collect)
     .addHelpText("after", examples);
@@ -88,7 +92,7 @@ async function consume(io: CliIo, topics: readonly string[], flags: ConsumeFlags
   const countMax = wholeNumberOption("--count", flags.count, 1) ?? Number.POSITIVE_INFINITY;
   const partitions = flags.partition?.map((text) => wholeNumberOption("--partition", text, 0)!);
   const { schemas, write } = writerOf(io, flags);
-  const consumer = asUsage(() => new Consumer(consumerOptions(io, flags)));
+  const consumer = asUsage(() => new Consumer(reportingRefusal(io, consumerOptions(io, flags), timeoutMsOf(flags))));
   const stop = new AbortController();
   const stopListening = io.onStopSignal(() => stop.abort());
   const sink = new OutputSink(io);
@@ -153,13 +157,12 @@ function consumerOptions(io: CliIo, flags: ConsumeFlags): ConsumerOptions {
 }
 
 /** Refuses options that make no sense in a group: the coordinator assigns the partitions, and the committed offsets say where to start. */
-function checkGroupFlags({ from, until, exit, partition }: ConsumeFlags): void {
+function checkGroupFlags({ from, until, partition }: ConsumeFlags): void {
   const refuse = (option: string): never => {
     throw new CliFailure(`${option} cannot be combined with --group`, "leave one of the two out", exitCode.usage);
   };
   if (partition !== undefined) refuse("--partition");
-  if (until !== undefined) refuse("--until");
-  if (exit === true) refuse("--exit");
+  if (until !== undefined && placeOption("--until", until) !== "end") refuse(`--until ${until}`);
   if (from !== undefined && !["beginning", "earliest", "end", "latest"].includes(from)) refuse(`--from ${from}`);
 }
 
@@ -170,9 +173,10 @@ interface Writer {
 }
 
 function writerOf(io: CliIo, flags: ConsumeFlags): Writer {
-  if (flags.raw === true && flags.decode === true)
-    throw new CliFailure("--raw cannot be combined with --decode", "leave one of the two out", exitCode.usage);
-  const isAsked = flags.decode === true || flags.registry !== undefined;
+  for (const other of ["decode", "payload"] as const)
+    if (flags.raw === true && flags[other] === true)
+      throw new CliFailure(`--raw cannot be combined with --${other}`, "leave one of the two out", exitCode.usage);
+  const isAsked = flags.decode === true || flags.payload === true || flags.registry !== undefined;
   if (flags.json === true) {
     const schemas = isAsked && flags.raw !== true ? new SchemaOutput(io, flags, ["key", "value"]) : null;
     return { schemas, write: (sink, message, decoded) => sink.write(`${messageToJson(message, decoded)}\n`) };

@@ -177,8 +177,8 @@ test("Delete on the cluster suffices to delete a topic", async () => {
   }
 });
 
-test("the file in docs/run/is-all-well.md", async () => {
-  const [, example] = /```yaml\n(.*?)```/s.exec(readFileSync("docs/run/is-all-well.md", "utf8"))!;
+test("the file in docs/run/manage.md", async () => {
+  const [, example] = /```yaml\n(.*?)```/s.exec(readFileSync("docs/run/manage.md", "utf8"))!;
   expect(await plan(example!)).not.toEqual([]);
   expect((await blum("apply", file)).code).toBe(0);
   expect(await plan(example!)).toEqual([]);

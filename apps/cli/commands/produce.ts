@@ -1,10 +1,12 @@
 // `blum produce`: writes lines, JSON lines, tables or whole files to a topic as records. Reads the input only as fast as the brokers accept the records.
+
 import type { ProducerRecord } from "@blumfeld/client";
 import { withAdmin, withConnection } from "@blumfeld/terminal/connection/connection";
 import { collect } from "@blumfeld/terminal/connection/flags";
 import { durationMsOf, timeOption } from "@blumfeld/terminal/connection/place-options";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode } from "@blumfeld/terminal/io";
+import { plainText } from "@blumfeld/terminal/plain-text";
 import { produceAll } from "@blumfeld/terminal/records/produce-all";
 import { Command } from "commander";
 import { type PropertyFlags, propertiesOf, wholeNumberOption } from "../records/client-options.ts";
@@ -26,9 +28,9 @@ const examples = `
 Examples:
   echo hello | blum produce orders
   blum produce orders orders.txt -K :                      key and value divided by a colon, one record a line
-  blum produce orders -k 42 -H source=import -z zstd < order.json
-  blum produce reminders --deliver-in 2h < reminder.json   seen in two hours
-  blum produce customers --input csv --key-column id customers.csv
+  blum produce orders -k 42 -H source=import --input whole < order.json
+  echo call | blum produce reminders --deliver-in 2h       seen in two hours
+  blum produce sales sales.csv --input csv --key-column id --numbers id,amount
   blum produce images --input whole cat.jpg dog.jpg        each file is one record
   blum consume orders -e --json | blum produce copies --input json
   echo '{"id": 1}' | blum produce orders --schema order.avsc
@@ -38,7 +40,7 @@ already, and the lines of \`blum consume --json\`, keep their bytes.
 
 JSON lines are records as \`blum consume --json\` and \`kcat -J\` write them: {"key":"42","value":{"amount":3}}. A value that is not a string is stored as
 the JSON that stands there; the topic and the offset say where a line comes from, and have no effect. Rows of a table become JSON objects by the
-names in its header, their cells as text. With a schema, cells become the numbers, booleans and nulls that its fields need.`;
+names in its header. Their cells are strings, except in the columns of --numbers. With a schema, cells become the numbers, booleans and nulls that its fields need.`;
 
 /** The name of the header that contains a record's delivery time: milliseconds since 1970, as text. */
 const deliverAtHeader = "deliver-at";
@@ -61,6 +63,7 @@ export function createProduceCommand(io: CliIo): Command {
     .option("-D, --delimiter <text>", "the delimiter between records", "\\n")
     .option("-K, --key-delimiter <text>", "the delimiter between key and value")
     .option("--key-column <name>", "for csv: the column that holds the keys")
+    .option("--numbers <columns>", "for csv: the columns to store as JSON numbers, separated by commas")
     .option("--separator <text>", "for csv: the delimiter between cells (default: detected from the first lines)")
     .option("--totals <stop|keep|skip>", "for csv: what to do with rows that contain totals", "stop")
     .option("-k, --key <text>", "the key of records without one")
@@ -93,9 +96,15 @@ async function produce(io: CliIo, topic: string, files: readonly string[], flags
   const properties = propertiesOf(io, flags, "max.block.ms");
   if (flags.compression !== undefined) properties["compression.type"] = flags.compression;
   if (flags.acks !== undefined) properties.acks = flags.acks;
-  const input = await openInput(io, { topic, files, flags, complete: completer(flags) });
+  const textNumbers = new Set<string>();
+  const input = await openInput(io, { topic, files, flags, textNumbers, complete: completer(flags) });
   if (flags.deliverAt !== undefined || flags.deliverIn !== undefined) await requireDelays(io, topic, flags);
-  await produceAll(io, properties, await withSchemas(io, topic, flags, input), flags.json === true);
+  const records = await withSchemas(io, topic, flags, input);
+  await produceAll(io, properties, records, flags.json === true);
+  // A schema has converted the cells to its own types.
+  if (records !== input || textNumbers.size === 0) return;
+  const columns = plainText([...textNumbers].join(","));
+  io.error(`Numbers were stored as JSON strings. --numbers ${columns} would store them as numbers.\n`);
 }
 
 /** Returns a function that completes a record with the values that options such as --header and --partition set for all records. */

@@ -109,6 +109,8 @@ function apiKeyOf(text: string): number {
   if (api !== undefined) return api.key;
   const near = nearestName(text.trim(), Object.keys(ApiKey));
   const nextStep =
-    near === null ? "docs/reference/compatibility.md lists all APIs: Produce, Fetch, Metadata …" : `did you mean ${near}?`;
+    near === null
+      ? "docs/reference/compatibility.md lists all APIs: Produce, Fetch, Metadata …"
+      : `did you mean ${near}?`;
   throw new CliFailure(`--api ${text} is not an API`, nextStep, exitCode.usage);
 }

@@ -1,6 +1,8 @@
 // `blum sql`: runs SQL statements, or opens a prompt for them.
 
+import { withoutUrlSecrets } from "@blumfeld/core/base";
 import { placedStatements, type Statement } from "@blumfeld/sql/syntax";
+import { colors } from "@blumfeld/terminal/colors";
 import {
   bootstrapOf,
   type ConnectionFlags,
@@ -10,15 +12,16 @@ import {
 import { collect, parsePairs } from "@blumfeld/terminal/connection/flags";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode } from "@blumfeld/terminal/io";
-import { Command } from "commander";
+import { Command, Option } from "commander";
 import { confirmedRegistry } from "../schema/registry-connection.ts";
 import { createServiceCommand } from "../services/service-command.ts";
 import { sqlRow } from "../services/sql-row.ts";
 import { createApplyCommand, createSkipCommand } from "../sql/change-commands.ts";
 import { createCheckCommand } from "../sql/check-command.ts";
-import { gatewayDefault, gatewayOf, gatewayVariable } from "../sql/gateway-address.ts";
+import { gatewayDefault, gatewayOf, gatewayVariable, runningGateway } from "../sql/gateway-address.ts";
 import { openGatewaySession } from "../sql/gateway-session.ts";
 import { createJobsCommand } from "../sql/jobs-command.ts";
+import { keepsNothing, needsOnlyGateway, nothingKeptWarning } from "../sql/lasting-effects.ts";
 import { counted } from "../sql/result-text.ts";
 import { type ShowOptions, screenSize } from "../sql/result-views.ts";
 import { runStatement, warn, warnOfDropped } from "../sql/run-statements.ts";
@@ -33,6 +36,9 @@ Examples:
   blum sql "SELECT * FROM orders LIMIT 10"     topics are tables; the result is what they hold now
   blum sql "SELECT * FROM orders" -s execution.runtime-mode=streaming
                                                continues with new rows
+  blum sql "SELECT * FROM orders" --csv > orders.csv
+  blum sql "CREATE MATERIALIZED TABLE totals AS SELECT shop, COUNT(*) AS n FROM orders GROUP BY shop"
+                                               the gateway of blum start keeps this result current
   blum sql --file job.sql                      all statements of a script, up to the first that fails
   blum sql --file job.sql --detach             the same in the gateway of blum start, where its jobs keep running
   blum sql --file job.sql --gateway http://localhost:8083
@@ -46,9 +52,10 @@ interface SqlFlags extends ConnectionFlags {
   readonly file?: string;
   readonly gateway?: string;
   readonly typedJson?: boolean;
+  readonly csv?: boolean;
   readonly detach?: boolean;
   readonly registry?: string;
-  readonly catalog?: string;
+  readonly catalog?: string | undefined;
   readonly set: readonly string[];
 }
 
@@ -64,6 +71,7 @@ export function createSqlCommand(io: CliIo): Command {
       `run in the SQL gateway, where jobs outlive this command ($${gatewayVariable}; default ${gatewayDefault})`,
     )
     .option("--typed-json", "like --json, but booleans, arrays, maps, rows and all numbers have JSON's own types")
+    .addOption(new Option("--csv", "print the result as CSV with a header").conflicts(["json", "typedJson"]))
     .option("--registry <url>", "the Schema Registry of tables and topics ($BLUM_REGISTRY)")
     .option("--catalog <folder>", "keep tables and views in this folder, for later sessions ($BLUM_SQL_CATALOG)")
     .option("-s, --set <name=value>", "a setting of the session; may be repeated", collect, [])
@@ -90,18 +98,29 @@ async function run(io: CliIo, statements: string | undefined, flags: SqlFlags): 
     );
   const parsed = flags.gateway === undefined && script !== undefined ? statementsOf(script) : [];
   const isAnswer = given !== undefined && !parsed.some(isInsert);
-  const gateway = isRemote ? await gatewayOf(io, flags) : undefined;
+  const catalog = flags.catalog ?? (io.environment.BLUM_SQL_CATALOG || undefined);
+  const isForGateway = !isRemote && catalog === undefined && needsOnlyGateway(parsed);
+  const gateway = isRemote ? await gatewayOf(io, flags) : isForGateway ? await runningGateway(io, flags) : undefined;
+  if (isForGateway && gateway !== undefined)
+    io.error(`${colors.dim(`In the SQL gateway at ${withoutUrlSecrets(gateway.url)}`)}\n`);
   const session =
     gateway === undefined
-      ? await openHere(io, flags, isAnswer)
+      ? await openHere(io, { ...flags, catalog }, isAnswer)
       : await openGatewaySession(gateway.url, parsePairs("--set", flags.set), gateway.fetch);
   const hasJsonCells = flags.typedJson === true;
-  const options = { json: flags.json === true || hasJsonCells, hasJsonCells, now: Date.now, screenSize };
+  const options = {
+    json: flags.json === true || hasJsonCells,
+    hasJsonCells,
+    csv: flags.csv === true,
+    now: Date.now,
+    screenSize,
+  };
   try {
     if (script !== undefined) {
       // A signal is the usual end of a streaming job, but it leaves the result of a batch job incomplete.
       if (!(await runScript(io, session, script, options)) && session.isBatch?.() === true)
         throw new CliFailure("stopped before the end, so the result is incomplete", null, exitCode.interrupted);
+      if (gateway === undefined && catalog === undefined && keepsNothing(parsed)) warn(io, nothingKeptWarning);
     } else if (io.isTerminal) await runPrompt(io, session, options);
     else
       throw new CliFailure(
@@ -135,10 +154,9 @@ async function openHere(io: CliIo, flags: SqlFlags, isAnswer: boolean): Promise<
     Object.entries({ ...(isAnswer && { "execution.runtime-mode": "batch" }), ...parsePairs("--set", flags.set) }),
   );
   const cluster = { "bootstrap.servers": bootstrapOf(io, flags), ...securityPropertiesOf(io, flags) };
-  const catalog = flags.catalog ?? (io.environment.BLUM_SQL_CATALOG || undefined);
   const registry = await confirmedRegistry(io, flags);
   try {
-    return openLocalSession(io, { settings, cluster, registry, catalog });
+    return openLocalSession(io, { settings, cluster, registry, catalog: flags.catalog });
   } catch (error) {
     throw statementFailure("", error);
   }

@@ -1,12 +1,14 @@
 // `blum topic`: creates, lists, describes, alters, truncates and deletes topics.
 
-import type { Admin, KafkaError, ListedTopic, TopicDescription } from "@blumfeld/client";
+import type { Admin, KafkaError } from "@blumfeld/client";
+import { partitionOfKey } from "@blumfeld/core/protocol";
+import { offsetCountOf, offsetRanges } from "@blumfeld/operations/partitions/offset-ranges";
 import { type ConnectionFlags, withAdmin, withConnection } from "@blumfeld/terminal/connection/connection";
 import { collect, parsePairs, parseWhole } from "@blumfeld/terminal/connection/flags";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
 import { type Column, textPairs, textTable } from "@blumfeld/terminal/text-table";
-import { Command } from "commander";
+import { Command, Option } from "commander";
 import { disklessSettings, warnOfDistantReads } from "../bucket/diskless.ts";
 import { addHotCommand } from "../diagnosis/diagnosis-commands.ts";
 import { addReplayCommand } from "../records/replay-command.ts";
@@ -22,18 +24,24 @@ interface TopicFlags extends ConnectionFlags {
   readonly ifNotExists?: boolean;
   readonly ifExists?: boolean;
   readonly internal?: boolean;
+  readonly key?: string;
+  readonly dryRun?: boolean;
+  readonly yes?: boolean;
 }
 
 const examples = `
+Each record has an offset. A topic with compaction or transactions has fewer records than offsets.
+
 Examples:
   blum topic create orders --partitions 6 --set retention.ms=86400000
   blum topic list
   blum topic describe orders
+  blum topic describe orders --key 42                        also the partition of this key
   blum topic hot orders
   blum topic alter orders --partitions 12 --set cleanup.policy=compact --unset retention.ms
   blum topic repartition orders orders-v2 --partitions 3
   blum topic truncate orders --before 2026-01-31             shows what would go; --yes deletes it
-  blum topic delete orders`;
+  blum topic delete orders --dry-run                         what would be lost, and who uses it`;
 
 export function createTopicCommand(io: CliIo): Command {
   const topic = new Command("topic")
@@ -55,9 +63,11 @@ export function createTopicCommand(io: CliIo): Command {
   withConnection(
     topic
       .command("describe")
-      .description("Show partitions, replicas and settings of topics.")
+      .description("Show partitions, replicas, offsets and settings of topics.")
       .argument("<topic...>", "names"),
-  ).action((names: string[], flags: TopicFlags) => describe(io, names, flags));
+  )
+    .option("-k, --key <text>", "show the partition that blum produce and Java's clients choose for this key")
+    .action((names: string[], flags: TopicFlags) => describe(io, names, flags));
   withConnection(
     topic.command("alter").description("Add partitions, set and unset settings.").argument("<topic>", "its name"),
   )
@@ -73,6 +83,10 @@ export function createTopicCommand(io: CliIo): Command {
     topic.command("delete").description("Delete topics and their records.").argument("<topic...>", "names"),
   )
     .option("--if-exists", "succeed if the topic does not exist")
+    .option("--dry-run", "show what would be lost, who uses the topics and what stays")
+    .addOption(
+      new Option("-y, --yes", "delete without a preview or a question, even a service's topic").conflicts("dryRun"),
+    )
     .action((names: string[], flags: TopicFlags) => remove(io, names, flags));
   return topic;
 }
@@ -117,52 +131,72 @@ async function create(io: CliIo, names: readonly string[], flags: TopicFlags): P
 }
 
 async function remove(io: CliIo, names: readonly string[], flags: TopicFlags): Promise<void> {
-  const results = await withAdmin(io, flags, (admin) => admin.deleteTopics(names));
+  const results = await withAdmin(io, flags, async (admin) => {
+    if (flags.yes === true) return admin.deleteTopics(names);
+    const { confirmDeletion } = await import("./delete-topic.ts");
+    return (await confirmDeletion(io, flags, admin, names)) ? admin.deleteTopics(names) : null;
+  });
+  if (results === null) return;
   finish(io, flags, results, "deleted", flags.ifExists === true ? "UNKNOWN_TOPIC_OR_PARTITION" : null);
 }
 
 async function list(io: CliIo, flags: TopicFlags): Promise<void> {
-  const all = await withAdmin(io, flags, (admin) => admin.listTopics());
-  const topics = all
-    .filter(({ isInternal }) => flags.internal === true || !isInternal)
-    .sort((left, right) => (left.name < right.name ? -1 : 1));
-  const columns: Column<ListedTopic>[] = [
+  const topics = await withAdmin(io, flags, async (admin) => {
+    const listed = (await admin.listTopics())
+      .filter(({ isInternal }) => flags.internal === true || !isInternal)
+      .sort((left, right) => (left.name < right.name ? -1 : 1));
+    const ranges = await offsetRanges(admin, listed);
+    return listed.map((topic) => ({ ...topic, offsets: offsetCountOf(ranges.get(topic.name)!) }));
+  });
+  const columns: Column<(typeof topics)[number]>[] = [
     { title: "TOPIC", cell: ({ name }) => name },
     { title: "PARTITIONS", align: "right", cell: ({ partitions }) => partitions },
     { title: "REPLICAS", align: "right", cell: ({ replicationFactor }) => replicationFactor },
     { title: "ID", cell: ({ id }) => id },
+    { title: "OFFSETS", align: "right", cell: ({ offsets }) => offsets ?? "-" },
   ];
   report(io, flags, { topics }, () =>
     topics.length === 0 ? "no topics; `blum topic create NAME` creates one\n" : textTable(columns, topics),
   );
 }
 
-async function describe(io: CliIo, names: readonly string[], flags: TopicFlags): Promise<void> {
-  const topics = await withAdmin(io, flags, async (admin) => {
-    const [descriptions, configs] = await Promise.all([
-      admin.describeTopics(names),
-      admin.describeConfigs(names.map((name) => ({ type: "topic" as const, name }))),
-    ]);
-    return descriptions.map((topic) => {
-      if (topic.error !== null) throw topic.error;
-      const entries = configs.find(({ name }) => name === topic.name)?.entries ?? [];
-      const own = entries.filter(({ source }) => source === "dynamic-topic");
-      return { ...topic, settings: Object.fromEntries(own.map(({ name, value }) => [name, value])) };
-    });
-  });
-  report(io, flags, { topics: topics.map(({ error: _error, ...topic }) => topic) }, () =>
-    topics.map((topic) => describedTopic(topic)).join("\n"),
+async function describedTopics(admin: Admin, names: readonly string[], key: string | undefined) {
+  const [descriptions, configs] = await Promise.all([
+    admin.describeTopics(names),
+    admin.describeConfigs(names.map((name) => ({ type: "topic" as const, name }))),
+  ]);
+  for (const { error } of descriptions) if (error !== null) throw error;
+  const ranges = await offsetRanges(
+    admin,
+    descriptions.map(({ name, partitions }) => ({ name, partitions: partitions.length })),
   );
+  return descriptions.map(({ error: _error, ...topic }) => {
+    const entries = configs.find(({ name }) => name === topic.name)?.entries ?? [];
+    const own = entries.filter(({ source }) => source === "dynamic-topic");
+    const ownRanges = ranges.get(topic.name)!;
+    return {
+      ...topic,
+      partitions: topic.partitions.map((each) => ({ ...each, ...ownRanges[each.partition]! })),
+      settings: Object.fromEntries(own.map(({ name, value }) => [name, value])),
+      offsets: offsetCountOf(ownRanges),
+      ...(key !== undefined && { keyPartition: partitionOfKey(Buffer.from(key), topic.partitions.length) }),
+    };
+  });
 }
 
-function describedTopic(
-  topic: TopicDescription & { readonly settings: Readonly<Record<string, string | null>> },
-): string {
+async function describe(io: CliIo, names: readonly string[], flags: TopicFlags): Promise<void> {
+  const topics = await withAdmin(io, flags, (admin) => describedTopics(admin, names, flags.key));
+  report(io, flags, { topics }, () => topics.map((topic) => describedText(topic, flags.key)).join("\n"));
+}
+
+function describedText(topic: Awaited<ReturnType<typeof describedTopics>>[number], key: string | undefined): string {
   const settings = Object.entries(topic.settings).map(([name, value]) => `${name}=${value}`);
   const head = textPairs([
     ["topic", topic.name],
     ["id", topic.id],
     ["settings", settings.length === 0 ? "the brokers' defaults" : settings.join(" ")],
+    ["offsets", `${topic.offsets ?? "unknown"}`],
+    ...(key === undefined ? [] : [["key", `${key} belongs in partition ${topic.keyPartition}`] as const]),
   ]);
   const table = textTable(
     [
@@ -172,6 +206,8 @@ function describedTopic(
       { title: "REPLICAS", cell: ({ replicas }) => replicas.join(",") },
       { title: "IN SYNC", cell: ({ isr }) => isr.join(",") },
       { title: "OFFLINE", cell: ({ offlineReplicas }) => offlineReplicas.join(",") || "-" },
+      { title: "START", align: "right", cell: ({ startOffset }) => startOffset ?? "-" },
+      { title: "END", align: "right", cell: ({ endOffset }) => endOffset ?? "-" },
     ],
     topic.partitions,
   );

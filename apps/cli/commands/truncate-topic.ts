@@ -36,6 +36,7 @@ async function truncate(io: CliIo, name: string, flags: TruncateFlags): Promise<
   const partitions = await withAdmin(io, flags, async (admin) => {
     const cuts = await cutsOf(admin, name, place);
     if (executed) await execute(admin, name, cuts);
+    else if (flags.json !== true) io.error(await (await import("./delete-topic.ts")).usersText(io, flags, admin, name));
     return cuts;
   });
   // This counts offsets and not records, because a compacted topic has fewer records than offsets.

@@ -1,5 +1,8 @@
 // Reads, validates and stores a connector's settings, for `blum connector` and `blum apply`.
+
 import { ConnectCallError, type ConnectClient, type ConnectorFile, pathOf } from "@blumfeld/connect/client";
+import { sleep } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
 import { CliFailure } from "@blumfeld/terminal/failure";
 
 interface Validation {
@@ -40,4 +43,29 @@ export async function storeConnector(client: ConnectClient, connector: Connector
   if (isNew) await client.call("POST", "/connectors", connector);
   else await client.call("PUT", `${pathOf(connector.name)}/config`, connector.config);
   return isNew;
+}
+
+const pollMs = 250;
+const pollsMax = 240;
+
+export async function untilStopped(connector: string, isStopped: () => Promise<boolean>): Promise<void> {
+  for (let poll = 0; poll < pollsMax; poll++) {
+    if (await isStopped()) return;
+    await sleep(systemTimers, pollMs);
+  }
+  throw new CliFailure(`${connector} has not stopped within ${(pollsMax * pollMs) / 1000} s`, "run this again");
+}
+
+/** A task that still runs would make its slot, topics and tables again. */
+export async function stopConnector(worker: ConnectClient, connector: string): Promise<void> {
+  await worker.call("PUT", `${pathOf(connector)}/stop`);
+  await untilStopped(connector, async () => {
+    try {
+      const { state } = (await worker.call("GET", `${pathOf(connector)}/tasks/0/status`)) as { state: string };
+      return state === "FAILED" || state === "UNASSIGNED";
+    } catch (error) {
+      if (error instanceof ConnectCallError && error.status === 404) return true;
+      throw error;
+    }
+  });
 }

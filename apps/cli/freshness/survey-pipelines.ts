@@ -58,7 +58,7 @@ export async function surveyPipelines(
   return pipelinesOf(all, silent, systemClock.wallMs());
 }
 
-function accessTo(io: CliIo, flags: WorkerFlags, name: StepServiceName, url?: string): ServiceAccess {
+export function accessTo(io: CliIo, flags: WorkerFlags, name: StepServiceName, url?: string): ServiceAccess {
   const isWorker = name === "connect";
   const address = serviceAddress(io, flags, name, url ?? (isWorker ? flags.worker : undefined));
   const headers = isWorker ? loginHeaders(workerLogin(io, flags)) : {};

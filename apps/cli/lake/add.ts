@@ -79,7 +79,8 @@ async function readingOptions(topic: string, flags: AddFlags, sample: Sampler) {
     ...(isUpsert && { "iceberg.tables.upsert-mode-enabled": "true", "iceberg.tables.follow-source-enabled": "true" }),
     ...(flags.key && { "iceberg.tables.default-id-columns": flags.key }),
   };
-  return { options, isChange: isUpsert && value?.isChange === true };
+  const skipsTombstones = value?.hasTombstones === true && !isUpsert && flags.append !== true;
+  return { options, isChange: isUpsert && value?.isChange === true, skipsTombstones };
 }
 
 /** Who says how much history to keep gets that much. */
@@ -126,10 +127,10 @@ async function wantedSink(
   const name = sinkNameOf(table);
   const common = sinkOptions(name, flags);
   const ofTable = await keyedTableOptions(io, topic, flags, former);
-  const { isChange, options } =
+  const { isChange, options, skipsTombstones } =
     ofTable === null
       ? await readingOptions(topic, flags, sample ?? (await samplerOf(io, topic, flags)))
-      : { isChange: false, options: ofTable };
+      : { isChange: false, options: ofTable, skipsTombstones: false };
   const config: Record<string, string> = {
     "connector.class": "org.apache.iceberg.connect.IcebergSinkConnector",
     topics: topic,
@@ -138,7 +139,7 @@ async function wantedSink(
     ...(flags.partitionBy && { "iceberg.tables.default-partition-by": flags.partitionBy }),
     ...common,
   };
-  return { config, isChange, name, table };
+  return { config, isChange, name, skipsTombstones, table };
 }
 
 /** The connector with what stays of an existing one. Nothing changes until `store` is called. */
@@ -150,7 +151,7 @@ export async function plannedSink(io: CliIo, topic: string, flags: AddFlags, sam
   const listed = (await worker.call("GET", "/connectors?expand=info")) as Listed;
   const configs = Object.fromEntries(Object.entries(listed).map(([one, { info }]) => [one, info?.config ?? {}]));
   const former = Object.hasOwn(configs, name) ? configs[name]! : null;
-  const { config, isChange, table } = await wantedSink(io, topic, flags, former, sample);
+  const { config, isChange, skipsTombstones, table } = await wantedSink(io, topic, flags, former, sample);
   const source = sourceOf(topic, configs);
   if (source !== null && isChange) config["iceberg.tables.source-connector"] ??= source.connector;
   const existing = former === null ? await catalog.load(table) : null;
@@ -175,6 +176,10 @@ export async function plannedSink(io: CliIo, topic: string, flags: AddFlags, sam
   // Changes of a database have their own positions, which decide their order.
   const needsOrder = former === null && !isChange && config["iceberg.tables.upsert-mode-enabled"] === "true";
   const warnings = needsOrder ? await orderWarningsOf(io, topic, flags) : [];
+  if (skipsTombstones)
+    warnings.push(
+      `${topic} has tombstones, but ${table} gets every record and keeps deleted rows. With --key COLUMNS, it has the current rows.`,
+    );
   return { connector, isChange, source, store, table, warnings, worker };
 }
 

@@ -20,6 +20,8 @@ export const formats = Object.keys(converters);
 export interface Sample {
   readonly format: Format;
   readonly isChange: boolean;
+  /** Whether tombstones are among the sampled records. */
+  readonly hasTombstones?: boolean;
 }
 
 /** Says what a topic's keys or values are. Null: that is not known. */
@@ -70,8 +72,11 @@ export async function sampleTopic(cluster: ClientOptions, topic: string, registr
   await using consumer = new Consumer({ ...cluster, isolationLevel: "read_committed" });
   await consumer.assignTopics([topic], "beginning");
   const messages: Message[] = [];
-  for await (const message of consumer.messages({ until: "end" }))
+  let hasTombstones = false;
+  for await (const message of consumer.messages({ until: "end" })) {
+    hasTombstones ||= message.valueLength <= 0 && message.key !== null;
     if (message.value !== null && messages.push(message) === samplesMax) break;
+  }
   return async (part: "key" | "value"): Promise<Sample | null> => {
     const samples = await Promise.all(
       messages.flatMap((one) => (one[part] === null ? [] : [sampleOf(one[part], `${topic}-${part}`, registry)])),
@@ -79,6 +84,6 @@ export async function sampleTopic(cluster: ClientOptions, topic: string, registr
     const [most] = [...groupBy(samples, ({ format }) => format).values()].sort(
       (one, other) => other.length - one.length,
     );
-    return most?.[0] ?? null;
+    return most === undefined ? null : { ...most[0]!, ...(hasTombstones && { hasTombstones }) };
   };
 }

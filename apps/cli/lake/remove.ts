@@ -1,15 +1,16 @@
 // `blum lake remove`: shows what `blum lake add` has made under a name, and takes it away.
+
 import { loadBounds, type RestCatalog } from "@blumfeld/catalog/client";
 import type { Admin } from "@blumfeld/client";
-import { ConnectCallError, type ConnectClient, pathOf } from "@blumfeld/connect/client";
-import { sideBySide, sleep } from "@blumfeld/core/base";
-import { systemTimers } from "@blumfeld/host/process";
+import { type ConnectClient, pathOf } from "@blumfeld/connect/client";
+import { sideBySide } from "@blumfeld/core/base";
 import type { TableMetadata } from "@blumfeld/iceberg/format";
 import { withAdmin } from "@blumfeld/terminal/connection/connection";
 import { isConfirmed, type PlanFlags } from "@blumfeld/terminal/connection/flags";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, report } from "@blumfeld/terminal/io";
 import { plainText } from "@blumfeld/terminal/plain-text";
+import { stopConnector, untilStopped } from "../connect/connector-calls.ts";
 import { clientOf } from "../connect/worker-flags.ts";
 import { catalogOf, type LakeFlags } from "./lake-flags.ts";
 import { refuseUnlessPrimary } from "./primary-only.ts";
@@ -35,9 +36,6 @@ interface Services {
 }
 
 type Listed = Record<string, { info?: { config: Record<string, string> }; topics?: readonly string[] }>;
-
-const pollMs = 250;
-const pollsMax = 240;
 
 const overNetwork = { catalogOf, clientOf, withAdmin };
 
@@ -65,7 +63,7 @@ export async function removeFromLake(
       const done: string[] = [];
       try {
         for (const connector of plan.connectors) {
-          await stop(worker, connector);
+          await stopConnector(worker, connector);
           done.push(`stopped the connector ${connector}`);
         }
         await database.remove().catch((error: unknown) => {
@@ -116,28 +114,6 @@ async function inventoryOf({ admin, catalog, worker }: Services): Promise<Invent
   ];
   const tables = new Map(await sideBySide(await catalog.tables(), load, loadBounds));
   return { connectors, tables, topics: (await admin.listTopics()).map(({ name }) => name) };
-}
-
-async function untilStopped(connector: string, isStopped: () => Promise<boolean>): Promise<void> {
-  for (let poll = 0; poll < pollsMax; poll++) {
-    if (await isStopped()) return;
-    await sleep(systemTimers, pollMs);
-  }
-  throw new CliFailure(`${connector} has not stopped within ${(pollsMax * pollMs) / 1000} s`, "run this again");
-}
-
-/** A task that still runs would make its slot, topics and tables again. */
-async function stop(worker: ConnectClient, connector: string): Promise<void> {
-  await worker.call("PUT", `${pathOf(connector)}/stop`);
-  await untilStopped(connector, async () => {
-    try {
-      const { state } = (await worker.call("GET", `${pathOf(connector)}/tasks/0/status`)) as { state: string };
-      return state === "FAILED" || state === "UNASSIGNED";
-    } catch (error) {
-      if (error instanceof ConnectCallError && error.status === 404) return true;
-      throw error;
-    }
-  });
 }
 
 /** A group can be deleted only when all tasks of its sink have left it. Returns those that the user may not delete. */

@@ -1,5 +1,6 @@
-// Converts the rows of a table to records. A record's value is a JSON object with the column names of the header. Values stay strings, because 007 may not be a
-// number. Rows that do not belong to the table, such as titles and totals, never become records silently.
+// Converts the rows of a table to records. A record's value is a JSON object with the column names of the header. Cells
+// stay strings unless the user names their column, because 007 may not be a number. Rows that do not belong to the
+// table, such as titles and totals, never become records silently.
 
 import { InputFailure, type InputPlace } from "@blumfeld/terminal/records/input-failure";
 import type { CsvRow } from "./csv-rows.ts";
@@ -9,6 +10,12 @@ export const totalsChoices = ["stop", "keep", "skip"] as const;
 export interface CsvOptions {
   /** The column that contains the keys. */
   readonly keyColumn?: string | undefined;
+  /** The key that the user has given for all records. */
+  readonly fixedKey?: string | undefined;
+  /** The columns whose cells become JSON numbers. An empty cell becomes null. */
+  readonly numbers?: readonly string[];
+  /** At the end of the table, this gets the other columns that have only numbers, except for that of the keys. */
+  readonly textNumbers?: Set<string> | undefined;
   /** What to do with rows that contain totals instead of data. */
   readonly totals: (typeof totalsChoices)[number];
   readonly file?: string | undefined;
@@ -25,6 +32,7 @@ export interface CsvRecord {
 /** How many lines before the header may be titles. */
 const titleRowsMax = 20;
 const totalWord = /^(?:(?:grand|sub)[ -]?)?totals?\b|^(?:sum|summe|gesamt|insgesamt|somme|suma|totale)\b/i;
+const plainNumber = /^-?(0|[1-9]\d*)(\.\d+)?([eE][+-]?\d+)?$/;
 const separatorStep = "correct the line, or name the delimiter of the cells with --separator";
 
 export async function* csvRecords(rows: AsyncIterable<CsvRow>, options: CsvOptions): AsyncGenerator<CsvRecord> {
@@ -51,9 +59,11 @@ export async function* csvRecords(rows: AsyncIterable<CsvRow>, options: CsvOptio
     // The readers of lines and rows do not know the header, without which the rest of the file cannot be sent.
     throw error instanceof InputFailure && table !== null ? error.at({ headerLine: table.headerLine }) : error;
   }
-  if (table !== null || narrow.length === 0) return;
-  table = new Table(narrow[0]!, options);
-  for (const row of narrow.slice(1)) yield* table.recordsOf(row);
+  if (table === null && narrow.length > 0) {
+    table = new Table(narrow[0]!, options);
+    for (const row of narrow.slice(1)) yield* table.recordsOf(row);
+  }
+  for (const name of table?.textNumbers ?? []) options.textNumbers?.add(name);
 }
 
 class Table {
@@ -61,21 +71,28 @@ class Table {
   readonly #names: readonly string[];
   readonly headerLine: number;
   readonly #keyAt: number;
+  readonly #isNumber: readonly boolean[];
+  /** For each column, whether all its cells that are not empty were numbers. Undefined: it has had none. */
+  readonly #hasOnlyNumbers: (boolean | undefined)[] = [];
 
   constructor({ cells, line }: CsvRow, options: CsvOptions) {
-    const { keyColumn } = options;
+    const { fixedKey, keyColumn, numbers = [] } = options;
     this.#options = options;
     this.headerLine = line;
     this.#names = cells.map((cell) => cell.trim());
     const twice = this.#names.find((name, at) => name !== "" && this.#names.indexOf(name) !== at);
     if (twice !== undefined) this.#refuse(line, `two columns are named ${twice}`, "rename one of them");
     this.#keyAt = keyColumn === undefined ? -1 : this.#names.indexOf(keyColumn);
-    if (keyColumn !== undefined && this.#keyAt < 0)
-      this.#refuse(
-        line,
-        `no column is named ${keyColumn}`,
-        `the columns are ${this.#names.filter(Boolean).join(", ")}`,
-      );
+    this.#isNumber = this.#names.map((name) => numbers.includes(name));
+    const unknown = [keyColumn, ...numbers].find((name) => name !== undefined && !this.#names.includes(name));
+    if (unknown !== undefined)
+      this.#refuse(line, `no column is named ${unknown}`, `the columns are ${this.#names.filter(Boolean).join(", ")}`);
+    if (keyColumn === undefined && fixedKey && this.#names.includes(fixedKey))
+      options.note(`every record gets the key "${fixedKey}"; --key-column ${fixedKey} takes the keys from that column`);
+  }
+
+  get textNumbers(): string[] {
+    return this.#names.filter((_, at) => this.#hasOnlyNumbers[at] === true && at !== this.#keyAt);
   }
 
   /** Yields the row's record, or nothing for a row of totals that is left out. */
@@ -94,10 +111,23 @@ class Table {
     if (this.#options.totals !== "keep" && isTotal(cells)) return this.#leaveOut(cells, line);
     // The JSON is built as text, because a JavaScript object would put a column named 2024 before all others.
     const members = names.flatMap((name, at) =>
-      name === "" ? [] : [`${JSON.stringify(name)}:${JSON.stringify(cells[at])}`],
+      name === "" ? [] : [`${JSON.stringify(name)}:${this.#jsonOf(cells[at]!, at, line)}`],
     );
     const place = { file: this.#options.file, line, headerLine: this.headerLine };
     yield { key: this.#keyAt < 0 ? null : cells[this.#keyAt]!, value: `{${members.join(",")}}`, place };
+  }
+
+  #jsonOf(cell: string, at: number, line: number): string {
+    if (!this.#isNumber[at]) {
+      if (cell !== "" && this.#hasOnlyNumbers[at] !== false) this.#hasOnlyNumbers[at] = plainNumber.test(cell);
+      return JSON.stringify(cell);
+    }
+    const text = cell.trim();
+    if (text === "") return "null";
+    // The digits stay as they are, because a JavaScript number would round long ones.
+    if (plainNumber.test(text)) return text;
+    const nextStep = "write it like -1234.5, without grouping or leading zeros, or omit the column from --numbers";
+    return this.#refuse(line, `the cell ${cell} of the column ${this.#names[at]} is not a number`, nextStep);
   }
 
   #leaveOut(cells: readonly string[], line: number): void {

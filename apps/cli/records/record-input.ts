@@ -1,7 +1,9 @@
 // Reads records from the input of `blum produce`: lines, JSON lines, a table, or whole files. The command adds what all records have in common.
+
 import { createReadStream } from "node:fs";
 import { access, constants, stat } from "node:fs/promises";
 import type { ProducerRecord } from "@blumfeld/client";
+import { commaList } from "@blumfeld/core/base";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode } from "@blumfeld/terminal/io";
 import { plainText } from "@blumfeld/terminal/plain-text";
@@ -16,6 +18,7 @@ import { readJsonLine } from "./message-json.ts";
 import type { InputRecord } from "./schema-input.ts";
 
 const inputForms = ["lines", "json", "csv", "whole"] as const;
+type InputForm = (typeof inputForms)[number];
 
 export interface InputFlags {
   readonly input: string;
@@ -24,6 +27,7 @@ export interface InputFlags {
   readonly encoding?: string;
   readonly separator?: string;
   readonly keyColumn?: string;
+  readonly numbers?: string;
   readonly totals: string;
   readonly nullEmpty?: boolean;
   /** The key for records that have none in the input. */
@@ -35,6 +39,8 @@ export interface InputOptions {
   /** The paths of the files to read. Empty: standard input. */
   readonly files: readonly string[];
   readonly flags: InputFlags;
+  /** Gets the columns of a table that have only numbers, and were stored as strings. */
+  readonly textNumbers?: Set<string>;
   /** Adds to a record the values that options such as `--header` and `--partition` set for all records. */
   readonly complete: (record: ProducerRecord) => ProducerRecord;
 }
@@ -48,7 +54,7 @@ interface Source extends InputOptions {
 
 type Reader = (source: Source) => AsyncGenerator<RecordRead>;
 
-const readers: Readonly<Record<(typeof inputForms)[number], Reader>> = { lines, json, csv, whole };
+const readers: Readonly<Record<InputForm, Reader>> = { lines, json, csv, whole };
 const encodingStep =
   "name its encoding, as in --encoding windows-1252, or keep the bytes as they are with --encoding binary";
 const textStep = "name its encoding, as in --encoding windows-1252";
@@ -64,6 +70,7 @@ export async function openInput(io: CliIo, options: InputOptions): Promise<Async
     throw usage(`--totals ${flags.totals} is not valid`, `use ${totalsChoices.join(", ")}`);
   if (flags.encoding === binary && (form === "json" || form === "csv"))
     throw usage(`--encoding binary cannot be combined with --input ${form}`, textStep);
+  refuseOtherOptions(form, flags);
   // Check all file names before the first record is sent, so that the user can correct the command and repeat it.
   for (const file of files) if (file !== "-") await requireFile(file);
   const read = (name: string): AsyncGenerator<RecordRead> => {
@@ -74,6 +81,24 @@ export async function openInput(io: CliIo, options: InputOptions): Promise<Async
   const [first = "-", ...others] = files;
   // With a single file, return its generator directly, because each further generator costs time per record.
   return others.length === 0 ? read(first) : readAll(files, read);
+}
+
+/** Refuses the options that would have no effect on this form of input. */
+function refuseOtherOptions(form: InputForm, flags: InputFlags): void {
+  const options: readonly (readonly [name: string, isGiven: boolean, forms: readonly InputForm[]])[] = [
+    ["--key-column", flags.keyColumn !== undefined, ["csv"]],
+    ["--numbers", flags.numbers !== undefined, ["csv"]],
+    ["--separator", flags.separator !== undefined, ["csv"]],
+    ["--totals", flags.totals !== "stop", ["csv"]],
+    ["--key-delimiter", flags.keyDelimiter !== undefined, ["lines"]],
+    ["--delimiter", readEscapes(flags.delimiter) !== "\n", ["lines"]],
+    ["--null-empty", flags.nullEmpty === true, ["lines", "whole"]],
+  ];
+  const [name, , forms] = options.find(([, isGiven, own]) => isGiven && !own.includes(form)) ?? [];
+  if (forms === undefined) return;
+  const keyStep = `JSON lines get keys with --input json, from lines such as {"key":"42","value":{"id":42}}`;
+  const nextStep = `it is for --input ${forms.join(" or ")}${name === "--key-column" ? `; ${keyStep}` : ""}`;
+  throw usage(`${name} does not apply to --input ${form}`, nextStep);
 }
 
 async function* readAll(
@@ -104,6 +129,10 @@ async function* lines({ bytes, complete, file, flags, io, topic }: Source): Asyn
     nextStep: encodingStep,
   })) {
     const place = { file, line: ++line, isLine };
+    if (line === 1 && isLine && opensDocument(piece))
+      io.error(
+        `${plainText(file ?? "the input")} looks like one JSON document, but each line is sent as a record; ${wholeStep}\n`,
+      );
     const at = divider === null ? -1 : piece.indexOf(divider);
     if (at > 0 && isWithinQuotes(piece, at)) {
       const nextStep = "--input csv reads quoted cells; otherwise choose a --key-delimiter that does not occur in keys";
@@ -114,6 +143,11 @@ async function* lines({ bytes, complete, file, flags, io, topic }: Source): Asyn
     yield { record: complete({ topic, key, value }), bytes: piece.length, place };
   }
 }
+
+const wholeStep = "--input whole sends it as one";
+
+/** Whether a line is the first one of indented JSON. */
+const opensDocument = (line: Buffer): boolean => line.length < 8 && /^\s*(\{|\[\s*\{?)\s*$/.test(line.toString());
 
 const quote = 0x22;
 
@@ -141,11 +175,13 @@ async function* json({ bytes, complete, file, flags, topic }: Source): AsyncGene
   }
 }
 
-async function* csv({ bytes, complete, file, flags, io, topic }: Source): AsyncGenerator<RecordRead> {
+async function* csv({ bytes, complete, file, flags, io, textNumbers, topic }: Source): AsyncGenerator<RecordRead> {
   const pieces = readPieces(bytes, textOptions(file, flags));
   const separator = flags.separator === undefined ? undefined : readEscapes(flags.separator);
   const note = (text: string): void => io.error(`${plainText(file === undefined ? text : `${file}, ${text}`)}\n`);
-  const options = { file, note, keyColumn: flags.keyColumn, totals: flags.totals as "stop" };
+  const { key: fixedKey, keyColumn } = flags;
+  const numbers = commaList(flags.numbers);
+  const options = { file, note, fixedKey, keyColumn, numbers, textNumbers, totals: flags.totals as "stop" };
   for await (const { key, place, value } of csvRecords(csvRows(pieces, { file, separator }), options))
     yield { record: complete({ topic, key: key ?? flags.key ?? null, value }), bytes: value.length, place };
 }

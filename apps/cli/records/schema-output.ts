@@ -1,7 +1,12 @@
-// Decodes the keys and values that `blum consume` prints, where they name a schema of the registry.
-import type { Message } from "@blumfeld/client";
+// Decodes the keys and values that `blum consume` prints, where they name a schema of the registry or contain one.
+import { isUtf8 } from "node:buffer";
+import { describeTable, type Message } from "@blumfeld/client";
+import { JsonProblem } from "@blumfeld/core/json";
+import { connectValue, isEnvelope, mayBeEnvelope } from "@blumfeld/operations/records/connect-values";
+import { meantText, parseDigits } from "@blumfeld/operations/records/typed-values";
 import { headerName } from "@blumfeld/registry/framing";
 import type { JsonRecordReader } from "@blumfeld/registry/json-records";
+import { withAdmin } from "@blumfeld/terminal/connection/connection";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import type { CliIo } from "@blumfeld/terminal/io";
 import { plainText } from "@blumfeld/terminal/plain-text";
@@ -9,7 +14,7 @@ import { type FoundRegistry, findRegistry, type SchemaFlags } from "./schema-fla
 
 type Part = "key" | "value";
 
-type OutputFlags = SchemaFlags & { readonly quiet?: boolean };
+type OutputFlags = SchemaFlags & { readonly quiet?: boolean; readonly payload?: boolean };
 
 /** The JSON text of the parts that have a schema. */
 export type DecodedParts = Partial<Record<Part, string>>;
@@ -22,6 +27,25 @@ function seemsToHaveSchema(message: Message, part: Part): boolean {
   return message.headers.some(({ key }) => key === headerName(part));
 }
 
+/** The types whose values a reader would not recognize in Connect's JSON, such as 12.50 in "BOI=". */
+const encodedTypes = /connect\.data\.(Decimal|Date|Time)|VariableScaleDecimal|io\.debezium\.time\.(?!Zoned|Iso)/;
+
+/** ksqlDB writes the names of its columns in upper case. Other topics need no request for their settings. */
+const upperCaseField = /^\{"[A-Z][A-Z0-9_]*":/;
+
+/** The payload of Connect's JSON with a schema, with decimals as numbers and times in ISO 8601. Null for other bytes. */
+function payloadText(bytes: Buffer | null): string | null {
+  const text = bytes !== null && isUtf8(bytes) ? bytes.toString() : "";
+  if (!mayBeEnvelope(text)) return null;
+  try {
+    const json = parseDigits(text);
+    return isEnvelope(json) ? meantText(connectValue(json)) : null;
+  } catch (error) {
+    if (error instanceof SyntaxError || error instanceof JsonProblem) return null;
+    throw error;
+  }
+}
+
 export class SchemaOutput {
   readonly #io: CliIo;
   readonly #flags: OutputFlags;
@@ -30,6 +54,8 @@ export class SchemaOutput {
   /** For a guessed registry: whether it has the subject. Only then does it count as the registry of this topic. */
   readonly #hasSubject = new Map<string, boolean>();
   readonly #noted = new Set<string>();
+  /** The topics whose first plain value was searched for encoded types. */
+  readonly #examined = new Set<string>();
 
   /** `printed`: the parts that the output contains. */
   constructor(io: CliIo, flags: OutputFlags, printed: readonly Part[]) {
@@ -41,13 +67,36 @@ export class SchemaOutput {
   /** Null if the message has nothing to decode, so that such messages cost no promise. */
   decode(message: Message): Promise<DecodedParts> | null {
     const named = this.#parts.filter((part) => seemsToHaveSchema(message, part));
-    return named.length === 0 ? null : this.#decode(message, named);
+    if (named.length > 0 || this.#flags.payload === true) return this.#decode(message, named);
+    if (message.value === null || this.#examined.has(message.topic) || !this.#parts.includes("value")) return null;
+    this.#examined.add(message.topic);
+    return this.#noteEncoding(message, message.value.toString()).then(() => ({}));
+  }
+
+  /** Says how to read JSON whose decimals or dates a person would not recognize. */
+  async #noteEncoding(message: Message, value: string): Promise<void> {
+    if (mayBeEnvelope(value) && encodedTypes.test(value))
+      return this.#note(message, "value", "has decimals or times in Connect's encoding. --payload makes them readable");
+    if (!upperCaseField.test(value) || this.#flags.quiet === true) return;
+    const table = await withAdmin(this.#io, this.#flags, (admin) => describeTable(admin, message.topic));
+    const { columns = [], writer } = table.definition ?? {};
+    if (writer === "ksql" && columns.some(({ type }) => /\b(DATE|TIME)/.test(type)))
+      this.#note(
+        message,
+        "value",
+        `has times as ksqlDB's numbers. blum sql 'SELECT * FROM \`${message.topic}\`' shows the rows`,
+      );
   }
 
   async #decode(message: Message, named: readonly Part[]): Promise<DecodedParts> {
+    const decoded: DecodedParts = {};
+    for (const part of this.#flags.payload === true ? this.#parts : []) {
+      const payload = payloadText(message[part]);
+      if (payload !== null) decoded[part] = payload;
+    }
+    if (named.length === 0) return decoded;
     this.#opened ??= this.#open();
     const registry = await this.#opened;
-    const decoded: DecodedParts = {};
     for (const part of named) {
       if (registry === null || (registry.isGuessed && !(await this.#knows(registry, `${message.topic}-${part}`)))) {
         this.#note(message, part, "seems to have a schema. --registry URL names the Schema Registry that decodes it");

@@ -1,7 +1,7 @@
 // Finds the SQL gateway for `blum sql --detach`, `blum sql jobs` and the other commands that use one.
 import type { HttpFetch } from "@blumfeld/host/http";
-import type { ConnectionFlags } from "@blumfeld/terminal/connection/connection";
-import { requireSameCluster } from "@blumfeld/terminal/connection/same-cluster";
+import { type ConnectionFlags, timeoutMsOf, withAdmin } from "@blumfeld/terminal/connection/connection";
+import { clusterIdOf, requireSameCluster } from "@blumfeld/terminal/connection/same-cluster";
 import { calledServices, serviceAddress } from "@blumfeld/terminal/connection/service-address";
 import { serviceFetch } from "@blumfeld/terminal/connection/service-login";
 import type { CliIo } from "@blumfeld/terminal/io";
@@ -17,4 +17,18 @@ export async function gatewayOf(
   const fetch = serviceFetch(io, flags, address.url);
   await requireSameCluster(io, flags, { ...address, fetch });
   return { url: address.url, fetch };
+}
+
+/** The gateway of the command's cluster. Undefined if none runs at the address that --detach would use. */
+export async function runningGateway(
+  io: CliIo,
+  flags: ConnectionFlags,
+): Promise<Awaited<ReturnType<typeof gatewayOf>> | undefined> {
+  const address = serviceAddress(io, flags, "sql");
+  const fetch = serviceFetch(io, flags, address.url);
+  // Flink's gateway tells no id, and nothing shows that it uses this cluster.
+  const theirs = await clusterIdOf({ ...address, fetch }, timeoutMsOf(flags));
+  if (!theirs) return undefined;
+  const ours = await withAdmin(io, flags, async (admin) => (await admin.describeCluster()).clusterId);
+  return ours === theirs ? { url: address.url, fetch } : undefined;
 }

@@ -8,11 +8,13 @@ import { silentLogger } from "@blumfeld/host/logging";
 import { systemClock, systemRandom, systemTimers } from "@blumfeld/host/process";
 import type { RegistryConnection } from "@blumfeld/registry/client";
 import { type Execution, type ResultChange, resultJsonWriter, SqlEngine } from "@blumfeld/sql/session";
+import { parseScript, SqlError } from "@blumfeld/sql/syntax";
 import { printerOf, sessionZone } from "@blumfeld/sql/values";
 import { colors } from "@blumfeld/terminal/colors";
 import type { CliIo } from "@blumfeld/terminal/io";
 import { plainText } from "@blumfeld/terminal/plain-text";
 import { jobFailure } from "./job-failure.ts";
+import { privateWarningsOf, storageAdviceOf } from "./lasting-effects.ts";
 import { type ShellSession, type ShownDrop, type ShownKind, type ShownPage, shownColumn } from "./shell-session.ts";
 
 const kinds: readonly ShownKind[] = ["+I", "-U", "+U", "-D"];
@@ -27,6 +29,12 @@ export interface LocalSessionOptions {
   readonly registry?: RegistryConnection | undefined;
   /** The folder where tables and views are stored. Undefined: they end with the session. */
   readonly catalog?: string | undefined;
+}
+
+function withAdvice(error: unknown, statement: string): unknown {
+  if (!(error instanceof SqlError) || !error.message.includes("has no option 'connector'")) return error;
+  const advice = storageAdviceOf(parseScript(statement)[0]!);
+  return advice === null ? error : new SqlError("validate", `${error.message}. ${advice}`);
 }
 
 export function openLocalSession(
@@ -64,7 +72,6 @@ export function openLocalSession(
       hasChanges: execution.hasChanges,
       hasContent: execution.hasContent,
       jobId: execution.jobId,
-      warnings: execution.warnings ?? [],
       rows: changes.map(({ kind, row }) => ({
         kind: kinds[kind]!,
         cells: row.map((value, i) => (value === null ? null : printers[i]!(value))),
@@ -89,12 +96,16 @@ export function openLocalSession(
   const queryJobIds = new Set<string>();
   return {
     async *run(statement, hasJsonCells = false) {
-      const execution = await runner.execute(statement).catch(explain);
+      const execution = await runner
+        .execute(statement)
+        .catch((error: unknown) => explain(withAdvice(error, statement)));
+      const ownWarnings = execution.jobId === null ? parseScript(statement).flatMap(privateWarningsOf) : [];
       if (execution.isQuery && execution.jobId !== null) queryJobIds.add(execution.jobId);
       try {
         for (;;) {
           const changes = await execution.take(pageRowsMax, pageWaitMs).catch(explain);
-          yield pageOf(execution, changes ?? [], hasJsonCells);
+          const page = pageOf(execution, changes ?? [], hasJsonCells);
+          yield { ...page, warnings: [...(execution.warnings ?? []), ...ownWarnings] };
           if (changes === null) return;
         }
       } finally {

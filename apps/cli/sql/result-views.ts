@@ -1,4 +1,5 @@
 // The ways to show a statement's result while its rows come in: as lines of JSON, as a table that changes, as a table that grows, or as text.
+import { csvCell } from "@blumfeld/operations/records/csv-cell";
 import type { CliIo } from "@blumfeld/terminal/io";
 import { plainText } from "@blumfeld/terminal/plain-text";
 import { LiveTable, type ScreenSize } from "./live-table.ts";
@@ -9,6 +10,8 @@ export interface ShowOptions {
   readonly json: boolean;
   /** Whether values are printed with JSON's own types. */
   readonly hasJsonCells?: boolean;
+  /** Whether results are printed as CSV. */
+  readonly csv?: boolean;
   readonly now: () => number;
   readonly screenSize: () => ScreenSize;
   /** A query's values are cut to this width. */
@@ -35,6 +38,7 @@ export function resultView(io: CliIo, first: ShownPage, options: ShowOptions, st
     const write = typedJsonWriter(columns, hasChanges);
     return eachRow((row) => io.out(`${write(row)}\n`));
   }
+  if (options.csv === true) return csvTable(io, first);
   if (options.json) return eachRow((row) => io.out(`${jsonLine(columns, row, hasChanges)}\n`));
   if (isQuery && io.isTerminal) return new LiveTable(columns, { ...options, startedMs, out: (text) => io.out(text) });
   // EXPLAIN and SHOW CREATE answer with one text of several lines, in a column of this name.
@@ -49,6 +53,20 @@ const eachRow = (show: (row: ShownRow) => void): ResultView => ({
   },
   end() {},
 });
+
+/** NULL is an empty cell. A result whose rows can change begins with the kind of each change. */
+function csvTable(io: CliIo, { columns, hasChanges }: ShownPage): ResultView {
+  const print = (kind: string, cells: readonly (string | null)[]): void => {
+    const line = [...(hasChanges ? [kind] : []), ...cells].map((cell) => csvCell(cell ?? "")).join(",");
+    // Readers skip an empty line, which would be a row with one empty cell.
+    io.out(`${io.isTerminal ? plainText(line, { lines: true }) : line || '""'}\n`);
+  };
+  print(
+    "op",
+    columns.map(({ name }) => name),
+  );
+  return eachRow(({ cells, kind }) => print(kind, cells));
+}
 
 /** The head waits for the first rows, so that it is as wide as they are. */
 function growingTable(

@@ -8,7 +8,9 @@ import { absentServiceWarning } from "../services/absent-service.ts";
 export async function unusedSettings(set: readonly string[]): Promise<readonly { name: string; message: string }[]> {
   if (set.length === 0) return [];
   const { parseBrokerSettings } = await import("@blumfeld/core/model/settings");
-  return parseBrokerSettings(parsePairs("--set", set)).warnings;
+  // The temporary cluster takes its port from this former setting of Kafka.
+  const { port: _port, ...pairs } = parsePairs("--set", set);
+  return parseBrokerSettings(pairs).warnings;
 }
 
 export async function refuseUnusedSettings(set: readonly string[]): Promise<void> {

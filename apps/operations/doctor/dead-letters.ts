@@ -7,6 +7,10 @@ import type { Place } from "../groups/offsets.ts";
 
 /** Only a record's headers prove that it is a dead letter, but reading all topics at each check would cost too much. */
 const likelyName = /dead|dlq|dlt|fail|error/i;
+/** A topic with such a name counts even without the headers, which Kafka Connect omits by default. */
+export const deadLetterName = /(^|[-_.])(dlq|dlt|dead[-_.]?letters?|deadletter)([-_.]|$)/i;
+const ownHeader = "__dlq.errors.topic";
+const otherHeaders = ["__connect.errors.topic", "kafka_dlt-original-topic"];
 const retryName = /(\.retry-\d+|-blumfeld-redelivery)$/;
 const partitionsReadMax = 200;
 const recentMs = 86_400_000;
@@ -23,17 +27,24 @@ export async function checkDeadLetters(admin: Admin, places: readonly Place[], n
   if (recent.length === 0) return [];
   // A topic that the user may not read has no batches.
   const parts = await admin.readLogs(recent, briefly);
-  const topics = new Set(recent.filter((_, at) => parts[at]!.batches.some(hasDeadLetter)).map(({ topic }) => topic));
-  return Array.from(topics, (topic) =>
-    warning(
-      "dead letters",
-      `the topic ${topic} has got dead letters in the last 24 hours`,
-      `\`blum topic dead-letters ${topic}\` lists those that wait; remove the cause, and replay them`,
-    ),
+  const nextSteps = new Map<string, string>();
+  for (const [at, { topic }] of recent.entries()) {
+    const letters = parts[at]!.batches.flatMap(firstHeaderNames);
+    if (letters.some((names) => names.includes(ownHeader)))
+      nextSteps.set(
+        topic,
+        `\`blum topic dead-letters ${topic}\` lists those that wait; remove the cause, and replay them`,
+      );
+    else if (letters.some((names) => deadLetterName.test(topic) || otherHeaders.some((name) => names.includes(name))))
+      nextSteps.set(topic, `\`blum consume ${topic} --exit --json\` shows them with their headers; remove the cause`);
+  }
+  return Array.from(nextSteps, ([topic, nextStep]) =>
+    warning("dead letters", `the topic ${topic} has got dead letters in the last 24 hours`, nextStep),
   );
 }
 
-function hasDeadLetter(batch: LogBatch): boolean {
+/** The names of the headers of a batch's first record, in a list that is empty if the batch has no record. */
+function firstHeaderNames(batch: LogBatch): string[][] {
   const cursor = batch.cursor();
-  return cursor.next() && cursorHeaders(cursor).some(({ key }) => key === "__dlq.errors.topic");
+  return cursor.next() ? [cursorHeaders(cursor).map(({ key }) => key)] : [];
 }

@@ -4,6 +4,7 @@ import type { Admin, ClientOptions } from "@blumfeld/client";
 import { errorMessage } from "@blumfeld/core/base";
 import { parseProperties } from "@blumfeld/core/model/settings";
 import { type Command, Option } from "commander";
+import { connectionHeading } from "../command-row.ts";
 import { CliFailure } from "../failure.ts";
 import { type CliIo, exitCode } from "../io.ts";
 import { readClientFile } from "./client-file.ts";
@@ -37,21 +38,23 @@ export const profileOption = (): Option =>
 
 /** Adds the options for the connection, which all commands that use a cluster have. */
 export function withConnection(command: Command): Command {
-  return command
-    .option(
+  const options = [
+    new Option(
       "-b, --bootstrap <host:port,…>",
       `brokers to connect to first ($${bootstrapVariable}; default ${bootstrapDefault})`,
-    )
-    .option(
+    ),
+    new Option(
       "--timeout <seconds>",
       `the longest time to wait for the cluster, in seconds (default ${timeoutSecondsDefault})`,
-    )
-    .option(
+    ),
+    new Option(
       "--command-config <file>",
       `a Java client's properties file with the login and encryption settings ($${commandConfigVariable})`,
-    )
-    .addOption(profileOption())
-    .option("--json", "print the result as JSON");
+    ),
+    profileOption(),
+  ];
+  for (const option of options) command.addOption(option.helpGroup(connectionHeading));
+  return command.option("--json", "print the result as JSON");
 }
 
 export const bootstrapOf = (io: CliIo, flags: ConnectionFlags): string => namedBootstrap(io, flags) ?? bootstrapDefault;
@@ -161,7 +164,9 @@ export async function withAdmin<T>(
   more: Pick<ClientOptions, "ports"> = {},
 ): Promise<T> {
   const { Admin } = await import("@blumfeld/client");
-  const admin = new Admin({ ...(await clientOptionsOf(io, flags)), ...more });
+  const { reportingRefusal } = await import("./refusal.ts");
+  const options = { ...(await clientOptionsOf(io, flags)), ...more };
+  const admin = new Admin(reportingRefusal(io, options, timeoutMsOf(flags)));
   try {
     return await work(admin);
   } finally {

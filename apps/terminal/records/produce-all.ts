@@ -9,6 +9,7 @@ import {
   producerOptionsFromProperties,
 } from "@blumfeld/client";
 import { asUsage } from "../connection/connection.ts";
+import { reportingRefusal } from "../connection/refusal.ts";
 import { CliFailure, printFailure } from "../failure.ts";
 import { type CliIo, exitCode, report } from "../io.ts";
 import { goOnWith, InputFailure, type InputPlace, placeText } from "./input-failure.ts";
@@ -41,7 +42,8 @@ export async function produceAll(
   more: Pick<ProducerOptions, "partitioner"> = {},
 ): Promise<void> {
   const { options } = asUsage(() => producerOptionsFromProperties(properties));
-  const producer = asUsage(() => new Producer({ ...options, ...more }));
+  const waitMs = Number(properties["max.block.ms"] ?? 0);
+  const producer = asUsage(() => new Producer(reportingRefusal(io, { ...options, ...more }, waitMs)));
   const run = new ProduceRun(io, producer);
   const isTransactional = properties["transactional.id"] !== undefined;
   const stopListening = io.onStopSignal(() => {

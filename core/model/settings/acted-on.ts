@@ -1,6 +1,7 @@
-// Which settings have an effect in Blumfeld. For each setting that is accepted but has no effect, the table gives the reason, which docs/reference/configuration.md and
-// `blum config describe` show. Some settings will never have an effect, because what they configure (a thread pool, JMX) does not exist in Blumfeld. A test
-// checks that the code reads every name below.
+// Which settings have an effect in Blumfeld. For each setting that is accepted but has no effect, the table gives the
+// reason, which docs/reference/configuration.md and `blum config describe` show. Some settings will never have an
+// effect, because what they configure (a thread pool, JMX) does not exist in Blumfeld. A test checks that the code
+// reads every name below.
 
 export type ActedOn =
   | { readonly kind: "yes" }

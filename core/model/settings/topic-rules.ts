@@ -20,7 +20,7 @@ export const isReplicatedViaBucket = (broker: BrokerSettings, topic: string, ove
 
 /** Checks a topic's own settings as they would be after the change. */
 export function checkTopicSettings(broker: BrokerSettings, overrides: Pairs, topicName = ""): SettingProblem[] {
-  const parsed = parseSettings(topicDefinitions, overrides, { unknownNames: "refuse" });
+  const parsed = parseSettings(topicDefinitions, overrides, { unknownNames: "refuse", resource: "topic" });
   if (!parsed.ok) return [...parsed.problems];
   const topic = topicSettingsOf(broker, overrides);
   const problems: SettingProblem[] = [];
@@ -128,7 +128,7 @@ export function localRetentionRules(
 
 /** Checks a group's own settings as they would be after the change: each must be within the limits of the brokers. */
 export function checkGroupSettings(broker: BrokerSettings, overrides: Pairs): SettingProblem[] {
-  const parsed = parseSettings(groupDefinitions, overrides, { unknownNames: "refuse" });
+  const parsed = parseSettings(groupDefinitions, overrides, { unknownNames: "refuse", resource: "group" });
   if (!parsed.ok) return [...parsed.problems];
   const problems: SettingProblem[] = [];
   const assignor = overrides.get("streams.assignor.name")?.trim() ?? "sticky";

@@ -13,4 +13,5 @@ export {
   type ShownStatus,
 } from "./connect-client.ts";
 export { type ConnectorFile, connectorIn } from "./connector-file.ts";
+export { type Leftovers, leftoversOf } from "./leftovers.ts";
 export { waitReasonOf } from "./waiting.ts";

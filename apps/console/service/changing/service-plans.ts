@@ -1,6 +1,6 @@
 // Plans for changes of schemas and connectors, which live in services beside the cluster.
 
-import { type ConnectClient, pathOf } from "@blumfeld/connect/client";
+import { type ConnectClient, leftoversOf, pathOf } from "@blumfeld/connect/client";
 import { hiddenSecret, shellWord, withoutUrlSecrets } from "@blumfeld/core/base";
 import { checkSchema } from "@blumfeld/operations/schema/schema-check";
 import type { SchemaType } from "@blumfeld/schemas";
@@ -243,9 +243,11 @@ export const planConnectorAction: Planner<"connector.act"> = async (asked, { act
   const { done, effect, method, path, words } = actions[action];
   const isLoss = action === "delete" || action === "resetOffsets";
   const [verb, ...flags] = words;
+  const left = action === "delete" ? await leftoversOf(connect, name) : null;
   return {
     sheet: sheet(`${verb![0]!.toUpperCase()}${verb!.slice(1)} connector ${name}`, {
-      effects: [isLoss ? loss(effect) : info(effect)],
+      effects: [isLoss ? loss(effect) : info(effect), ...(left?.warning ? [warning(left.warning)] : [])],
+      stays: left?.traces.map(({ what }) => what) ?? [],
       commands: [blum("connector", verb, name, ...flags)],
       delayMs: isLoss ? regretMs : 0,
     }),

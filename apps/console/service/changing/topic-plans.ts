@@ -5,10 +5,20 @@ import type { Loss, TopicIdentity } from "../../contract/index.ts";
 import { badRequest } from "../base/console-error.ts";
 import { blum } from "../base/shell.ts";
 import { anotherTopic } from "../records/scope.ts";
-import type { Asked } from "../requests/router.ts";
 import type { ClusterView } from "../watch/cluster-view.ts";
-import { countText, info, loss, outcomes, type Planner, refusal, regretMs, sheet, warning } from "./planned.ts";
-import { usersHit } from "./users-hit.ts";
+import {
+  countText,
+  info,
+  loss,
+  outcomes,
+  type Planned,
+  type Planner,
+  refusal,
+  regretMs,
+  sheet,
+  warning,
+} from "./planned.ts";
+import { type Seen, usersHit } from "./users-hit.ts";
 
 /** A topic that was written to within this time is probably still needed. To delete it, the user has to type its name. */
 const missedMs = 30 * 86_400_000;
@@ -112,7 +122,7 @@ async function lossOf(view: ClusterView, topics: readonly TopicDescription[]): P
 }
 
 /** What remains when the topics are deleted, although it belongs to them by name: ACL entries and schemas. */
-async function leftOf({ neighbours, view }: Asked, names: readonly string[]): Promise<string[]> {
+async function leftOf({ neighbours, view }: Seen, names: readonly string[]): Promise<string[]> {
   const acls = await view.admin.describeAcls({ resourceType: "topic" }, { timeoutMs: 5_000 }).catch(() => []);
   const rights = acls.filter(
     ({ patternType, resourceName }) => patternType === "literal" && names.includes(resourceName),
@@ -124,7 +134,11 @@ async function leftOf({ neighbours, view }: Asked, names: readonly string[]): Pr
   return [...(rights === 0 ? [] : [countText(rights, "permission")]), ...schemas.map((subject) => `schema ${subject}`)];
 }
 
-export const planDelete: Planner<"topic.delete"> = async (asked, { topics }) => {
+/** `blum topic delete` shows this plan's sheet too. */
+export const planDelete = async (
+  asked: Seen,
+  { topics }: { readonly topics: readonly TopicIdentity[] },
+): Promise<Planned> => {
   const { view } = asked;
   const { admin, clock } = view.parts;
   const described = await identified(admin, topics);

@@ -5,11 +5,13 @@ import { usageOf } from "../usage/usage.ts";
 import { type User, unique } from "../usage/user.ts";
 import { loss, type Sheet, warning } from "./planned.ts";
 
+export type Seen = Pick<Viewer, "neighbours" | "view">;
+
 export interface UsersHit extends Pick<Sheet, "effects" | "hit"> {
   readonly isUsed: boolean;
 }
 
-export async function usersHit({ neighbours, view }: Viewer, topics: readonly string[]): Promise<UsersHit> {
+export async function usersHit({ neighbours, view }: Seen, topics: readonly string[]): Promise<UsersHit> {
   const model = await usageOf(view, neighbours).readNow();
   const effects: Sheet["effects"][number][] = [];
   const hit: Sheet["hit"][number][] = [];

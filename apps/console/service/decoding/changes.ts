@@ -1,7 +1,8 @@
 // Recognizes Debezium's change events, and finds out what each has changed.
+
+import { isMembers, type Members, meantBy, meantText } from "@blumfeld/operations/records/typed-values";
 import type { ChangedField, RecordChange } from "../../contract/index.ts";
 import { withoutFillers } from "./filler-values.ts";
-import { isMembers, type Members, meantBy, meantText } from "./typed-values.ts";
 
 const operations: ReadonlyMap<unknown, RecordChange["operation"]> = new Map([
   ["c", "insert"],

@@ -1,14 +1,15 @@
 // Decodes records as the page shows them. Each key, value and header is decoded by its own content, since one topic may mix formats. What cannot be decoded is
 // shown as bytes, with the reason.
+
+import { connectValue, mayBeEnvelope } from "@blumfeld/operations/records/connect-values";
+import { meantText, parseDigits } from "@blumfeld/operations/records/typed-values";
 import type { Decoding, HeaderRow, RecordRow, Shown, ShownSchema } from "../../contract/index.ts";
 import { changeEventIn, changeOf } from "./changes.ts";
-import { connectValue, mayBeEnvelope } from "./connect-values.ts";
 import { hiddenPart, maskedPart, namesField } from "./masking.ts";
 import { asBytes, asText, type Decoded, guessed, jsonTrouble, plainDecodings } from "./plain-forms.ts";
 import type { RawPart, RawRecord } from "./raw-record.ts";
 import { namedSchema, type Schemas, searchable } from "./schemas.ts";
 import { TopicRules } from "./topic-rules.ts";
-import { meantText, parseDigits } from "./typed-values.ts";
 
 export interface DecodedPart extends Decoded {
   readonly schema: ShownSchema | null;

@@ -1,7 +1,8 @@
 // Tests which fields of a deleted row the console lists.
+
+import { connectValue } from "@blumfeld/operations/records/connect-values";
 import { expect, test } from "vitest";
 import { changeEventIn, changeOf } from "./changes.ts";
-import { connectValue } from "./connect-values.ts";
 
 function listed(before: object, { connector = "postgresql", fields, key = { id: 7 } }: Options = {}): string {
   const payload = { op: "d", before, after: null, source: { connector } };

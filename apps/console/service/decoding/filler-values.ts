@@ -1,7 +1,7 @@
 // Recognizes the old row of a delete that has only a key. Unless a table has REPLICA IDENTITY FULL, PostgreSQL logs
 // nothing else, and Debezium's format fills the other fields with null, their defaults, or the zero of their types.
 // No record says that it has done so.
-import { isMembers, type Members, Moment, meantBy, meantText, Typed } from "./typed-values.ts";
+import { isMembers, type Members, Moment, meantBy, meantText, Typed } from "@blumfeld/operations/records/typed-values";
 
 const zero = /^(null|false|0(\.0*)?|""|"AA=="|\[\]|\{\}|"00:00:00[.0]*Z?"|\{"base64":""\})$/;
 const epoch = /^"1970-01-01(T00:00:00[.0]*)?Z?"$/;

@@ -1,7 +1,8 @@
 // Replaces masked fields in the bytes of a record, so that nothing that comes after it, not even a search, sees them.
+
+import { isMembers, mapMembers, meantBy, meantText } from "@blumfeld/operations/records/typed-values";
 import type { RawPart } from "./raw-record.ts";
 import { searchable } from "./schemas.ts";
-import { isMembers, mapMembers, meantBy, meantText } from "./typed-values.ts";
 
 export const maskText = "•••";
 

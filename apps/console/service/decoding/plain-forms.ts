@@ -2,11 +2,11 @@
 import { isUtf8 } from "node:buffer";
 import { hyphenated, withoutByteOrderMark } from "@blumfeld/core/base";
 import { JsonCursor } from "@blumfeld/core/json";
+import type { Interpreter } from "@blumfeld/operations/records/typed-values";
 import type { Decoding, ShownForm } from "../../contract/index.ts";
 import { cborText } from "./cbor.ts";
 import { messagePackText } from "./messagepack.ts";
 import { protobufText } from "./protobuf-fields.ts";
-import type { Interpreter } from "./typed-values.ts";
 
 /** A key, value or header that was decoded. `text` is shown; `value` returns what filters work with, such as a number instead of its digits. */
 export interface Decoded {

@@ -1,8 +1,7 @@
 // What the JSON of an Avro or Protobuf value means by its schema: decimals, dates, long integers, branches of unions.
 // This file is loaded with the first schema.
 import { Decimal } from "@blumfeld/core/java";
-import { type AvroSchema, type ProtobufMessageType, ProtobufScalar, unionForm } from "@blumfeld/schemas";
-import { logicalValue } from "./connect-values.ts";
+import { logicalValue } from "@blumfeld/operations/records/connect-values";
 import {
   decimalIn,
   floatIn,
@@ -13,7 +12,8 @@ import {
   nanosOf,
   numberIn,
   Typed,
-} from "./typed-values.ts";
+} from "@blumfeld/operations/records/typed-values";
+import { type AvroSchema, type ProtobufMessageType, ProtobufScalar, unionForm } from "@blumfeld/schemas";
 
 type AvroType = AvroSchema["root"];
 type Union = Extract<AvroType, { kind: "union" }>;

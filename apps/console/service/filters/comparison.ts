@@ -1,7 +1,15 @@
 // Compares the values of expressions and computes with them. Integers and decimals are exact, whatever their size.
 import { Decimal } from "@blumfeld/core/java";
 import { exactNumber } from "@blumfeld/core/json";
-import { Moment, meantBy, meantText, momentOf, nanosOf, numberIn, Typed } from "../decoding/typed-values.ts";
+import {
+  Moment,
+  meantBy,
+  meantText,
+  momentOf,
+  nanosOf,
+  numberIn,
+  Typed,
+} from "@blumfeld/operations/records/typed-values";
 
 type Numeric = number | bigint | Decimal;
 

@@ -1,9 +1,10 @@
 // Evaluates the expression of a filter on a record. The expression never runs as JavaScript: it can only do what the code below offers, in a limited number of
 // steps. So it is safe to open a stranger's link that contains an expression.
+
+import { isMembers, Moment, meantBy, numberIn, Typed } from "@blumfeld/operations/records/typed-values";
 import { type Node, namesIn, parseExpression, partsOf } from "../../contract/expression-syntax.ts";
 import { badRequest } from "../base/console-error.ts";
 import { changeEventIn } from "../decoding/changes.ts";
-import { isMembers, Moment, meantBy, numberIn, Typed } from "../decoding/typed-values.ts";
 import {
   arithmetic,
   atMs,

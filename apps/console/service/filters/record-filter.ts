@@ -1,10 +1,11 @@
 // Decides which records a search returns. Text is looked for in the bytes of whole batches; records are decoded only where that cannot be avoided.
 import { mebibyte } from "@blumfeld/core/base";
 import { cursorHeaders, type RecordCursor } from "@blumfeld/core/model";
+import { mayBeEnvelope } from "@blumfeld/operations/records/connect-values";
+import { isMembers, meantBy } from "@blumfeld/operations/records/typed-values";
 import { recordNames } from "../../contract/expression-syntax.ts";
 import type { Filter, Hit } from "../../contract/index.ts";
 import { badRequest } from "../base/console-error.ts";
-import { mayBeEnvelope } from "../decoding/connect-values.ts";
 import {
   type Choices,
   type DecodedPart,
@@ -16,7 +17,6 @@ import {
 import { hiddenPart } from "../decoding/masking.ts";
 import { type RawRecord, type ReadBatch, rawRecord } from "../decoding/raw-record.ts";
 import { searchable } from "../decoding/schemas.ts";
-import { isMembers, meantBy } from "../decoding/typed-values.ts";
 import { atMs, Several, textOf } from "./comparison.ts";
 import { compileExpression, type Expression, type Scope } from "./expression.ts";
 import { searchedCharsMax, type TextSearch, textSearch } from "./text-search.ts";

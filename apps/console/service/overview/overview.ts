@@ -56,6 +56,8 @@ function aboutOf({ check, text }: Checked): Thing | null {
   const [, group] = check === "retention" ? (/ group (.*) (?:has not read|read them)/s.exec(text) ?? []) : [];
   if (group !== undefined) return { kind: "group", name: group };
   const [, broker] = /^broker (\d+)\b/.exec(text) ?? [];
+  const [, letters] = check === "dead letters" ? (/^the topic (\S+)/.exec(text) ?? []) : [];
+  if (letters !== undefined) return { kind: "topic", name: letters };
   if (broker !== undefined) return { kind: "broker", name: broker };
   const [, topic, partition] = /(?:^|: )([\w.-]+)-(\d+)(?=[,:]|$| and )/.exec(text) ?? [];
   if (topic !== undefined) return { kind: "topic", name: topic, partition: Number(partition) };

@@ -1,7 +1,9 @@
 // Downloads records as a file. The page first sends what it wants and gets a random name, with which it then fetches the file. So the filter never becomes a
 // part of the URL. A file has all records that were asked for: if some cannot be read, the download fails.
+
 import { isUtf8 } from "node:buffer";
 import { type Clock, evictBeyond, type Random } from "@blumfeld/core/base";
+import { csvCell } from "@blumfeld/operations/records/csv-cell";
 import type { Download, DownloadRequest, Failure, Place } from "../../contract/index.ts";
 import { badRequest, ConsoleError, notRead } from "../base/console-error.ts";
 import type { Decoder } from "../decoding/decoder.ts";
@@ -191,12 +193,4 @@ function csvLine(record: RawRecord, decoder: Decoder): string {
     headers.map(({ name, value }) => `${name}=${value?.bytes.toString("utf8") ?? ""}`).join("; "),
   ];
   return `${cells.map(csvCell).join(",")}\r\n`;
-}
-
-/** Writes a cell of a CSV file. If a spreadsheet would take it for a formula, it gets an apostrophe in front, unless it is a number. */
-export function csvCell(text: string): string {
-  // biome-ignore lint/suspicious/noControlCharactersInRegex: spreadsheets skip these characters before a formula
-  const isFormula = /^[=+\-@\t\r\u0000]/.test(text) && !/^[+-]?\d+(\.\d+)?([eE][+-]?\d+)?$/.test(text);
-  const safe = isFormula ? `'${text}` : text;
-  return /[",\r\n]/.test(safe) ? `"${safe.replaceAll('"', '""')}"` : safe;
 }

@@ -3,12 +3,12 @@
 
 import { execFileSync } from "node:child_process";
 import { shellWord } from "@blumfeld/core/base";
+import { csvCell } from "@blumfeld/operations/records/csv-cell";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import type { List } from "../../contract/index.ts";
 import { CountHistory } from "../base/count-history.ts";
 import { RowVersions } from "../base/row-versions.ts";
-import { csvCell } from "../records/download.ts";
 import { parsePosition, positionText } from "../records/position.ts";
 import { pageGuard } from "../requests/page-guard.ts";
 import { addressAt } from "../requests/service-address.ts";

@@ -9,6 +9,7 @@ import {
   type ListedGroup,
 } from "@blumfeld/client";
 import { housekeepingMs, type Logger, type Random, type TimerHandle, within } from "@blumfeld/core/base";
+import { deadLetterName } from "@blumfeld/operations/doctor/dead-letters";
 import type { Failure, GroupRow, TopicNote, TopicRow } from "../../contract/index.ts";
 import { Cached, type CachedPorts } from "../base/cached.ts";
 import { CountHistory } from "../base/count-history.ts";
@@ -52,7 +53,6 @@ const newSettingsEveryMs = 10_000;
 /** How long the list of topics waits for the services to say who uses them. */
 const usersWaitMs = 200;
 const unusedMs = 30 * 86_400_000;
-const deadLetterName = /(^|[-_.])(dlq|dlt|dead[-_.]?letters?|deadletter)([-_.]|$)/i;
 
 const topicFields: readonly (keyof TopicRow)[] = [
   "name",
