@@ -1,4 +1,4 @@
-// What the client needs around the program's own functions. docs/apps/client/callbacks.md has the contract.
+// What the client needs around the program's own functions. docs/reference/client.md has the contract.
 
 import { isPromise, type Logger } from "@blumfeld/core/base";
 import { thrownText } from "./thrown.ts";

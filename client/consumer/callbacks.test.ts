@@ -1,4 +1,4 @@
-// The contract of docs/apps/client/callbacks.md for a consumer: programs that throw, never return, stop, or call back.
+// The contract of docs/reference/client.md for a consumer: programs that throw, never return, stop, or call back.
 import { ApiKey } from "@blumfeld/core/protocol";
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { ConsumerFixture, orders0, orders1, protocols, range } from "../test-support/consumer-fixture.ts";

@@ -1,4 +1,4 @@
-// kafkajs's API on Blumfeld's client: programs written for kafkajs run unchanged. docs/apps/client/kafkajs.md lists the intended differences.
+// kafkajs's API on Blumfeld's client: programs written for kafkajs run unchanged. docs/reference/client.md lists the intended differences.
 
 export { isRebalancing } from "./base/client-errors.ts";
 export { CompressionCodecs } from "./base/compression.ts";

@@ -1,5 +1,5 @@
-// Generates docs/reference/compatibility.md: every API of Kafka 4.4 with its versions, and whether a handler serves it. The handlers' file names tell which APIs are
-// served.
+// Generates docs/reference/compatibility.md: every API of Kafka 4.4 with its versions, and whether a handler serves it.
+// The handlers' file names tell which APIs are served.
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { apis } from "@blumfeld/core/protocol";

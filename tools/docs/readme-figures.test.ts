@@ -5,9 +5,12 @@ import { expect, test } from "vitest";
 
 const read = (path: string): string => readFileSync(new URL(`../../docs/${path}`, import.meta.url), "utf8");
 
-test.each(["../README.md", "reference/performance.md"])("%s has the stored figures, as npm run codegen writes them", (path) => {
-  expect(read(path)).toBe(measuredDocuments()[path]);
-});
+test.each(["../README.md", "reference/performance.md"])(
+  "%s has the stored figures, as npm run codegen writes them",
+  (path) => {
+    expect(read(path)).toBe(measuredDocuments()[path]);
+  },
+);
 
 test("the README has no ratio, rate or size that a benchmark did not write", () => {
   const rest = read("../README.md").replace(/<!-- bench:.*?<!-- \/bench -->/gs, "");

@@ -18,7 +18,8 @@ Values may have placeholders, such as \`\${file:/run/secrets/login:password}\`, 
 service uses (\`bootstrap.servers\`, \`security.protocol\`, \`sasl.…\`, \`ssl.…\`) may need a prefix, which the service's section below gives.
 `;
 
-const versions = "Each address serves HTTP/1.1 and HTTP/2 ([how, and with which limits](../internals/design/service.md#http2)).";
+const versions =
+  "Each address serves HTTP/1.1 and HTTP/2 ([how, and with which limits](../internals/design/service.md#http2)).";
 
 function table(definitions: ServiceDefinitions): string {
   const lines = Object.entries(definitions).map(([name, definition]) => {

@@ -10,7 +10,8 @@ export function storedStateDocument(root: string): string {
   for (const [fate, heading] of Object.entries(lastHeadings)) {
     const head = `| data | where | format | ${heading} |\n| --- | --- | --- | --- |\n`;
     const [before, after] = page.split(head);
-    if (after === undefined) throw new Error(`docs/reference/stored-state.md has no table with the column "${heading}"`);
+    if (after === undefined)
+      throw new Error(`docs/reference/stored-state.md has no table with the column "${heading}"`);
     const lines = inventory
       .filter((row) => row.fate === fate)
       .map(({ data, format, how, where }) => `| ${data} | ${where} | ${format} | ${how} |\n`);

@@ -8,6 +8,7 @@ import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { writeFiles } from "../package/declarations.ts";
 import { deadLinks } from "./dead-links.ts";
+import { redirectPages } from "./moved-pages.ts";
 import { collectPages, isForUsers } from "./pages.ts";
 import { referencePages } from "./reference.ts";
 import { searchProblems } from "./search.ts";
@@ -48,6 +49,7 @@ writeFiles(work, new Map([["searched.json", JSON.stringify([...pages.keys()].fil
 cpSync(join(root, "docs", "public"), join(work, "pages", "public"), { recursive: true });
 for (const [path, source] of images) cpSync(join(root, source), join(work, "pages", path));
 mustRun("npm run --silent build");
+writeFiles(site, redirectPages());
 failAt([...deadLinks(site), ...(await searchProblems(site))]);
 process.stdout.write(`docs: ${pages.size} pages in tools/site/dist\n`);
 if (values.serve === true) mustRun("npm run --silent serve");

@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { deadLinks } from "./dead-links.ts";
+import { redirectPages } from "./moved-pages.ts";
 import { collectPages } from "./pages.ts";
 import { sidebarOf } from "./sidebar.ts";
 
@@ -72,4 +73,11 @@ test("the sidebar has no page for contributors, even if the front page links to 
     "docs/decisions/0001-bundles.md": "# Bundles\n",
   });
   expect(sidebarOf(collectPages(root, new Map()).pages)).toEqual([]);
+});
+
+test("a former path leads to the present page, and is a dead link without it", () => {
+  const redirects = redirectPages({ "client/README.md": "apps/client/README.md", "secrets.md": "run/secrets.md" });
+  const site = folderWith({ ...Object.fromEntries(redirects), "apps/client/index.html": "" });
+  expect([...redirects.keys()]).toEqual(["client/index.html", "secrets.html"]);
+  expect(deadLinks(site)).toEqual(["/secrets.html links to /run/secrets.html, which does not exist"]);
 });

@@ -20,8 +20,18 @@ export function projectFindings(files: readonly SourceFile[], facts: ProjectFact
       "setting",
       facts.settingNames,
     ),
-    ...documentedFindings("docs/reference/errors.md", findFileText("docs/reference/errors.md"), "error", facts.errorNames),
-    ...documentedFindings("docs/reference/metrics.md", findFileText("docs/reference/metrics.md"), "metric", metricNames(files)),
+    ...documentedFindings(
+      "docs/reference/errors.md",
+      findFileText("docs/reference/errors.md"),
+      "error",
+      facts.errorNames,
+    ),
+    ...documentedFindings(
+      "docs/reference/metrics.md",
+      findFileText("docs/reference/metrics.md"),
+      "metric",
+      metricNames(files),
+    ),
   ];
 }
 

@@ -36,9 +36,9 @@ test("a change selects the slices of its folder, but a test or a README does not
   const longNames = namesOf(checks.filter(({ stage }) => stage === "long"));
   const slicesOf = (...files: string[]) =>
     optionalOf(changeOf(files), 1, changedPlan).filter((name) => longNames.includes(name));
-  expect(slicesOf("platform/mqtt/index.ts", "docs/apps/mqtt.md", "core/log/segment.test.ts", "client/README.md")).toEqual([
-    "mqtt",
-  ]);
+  expect(
+    slicesOf("platform/mqtt/index.ts", "docs/apps/mqtt.md", "core/log/segment.test.ts", "client/README.md"),
+  ).toEqual(["mqtt"]);
   expect(slicesOf("platform/connectors/index.ts")).not.toContain("connect");
   expect(slicesOf("docs/apps/languages/go.md")).toEqual(["languages"]);
   expect(slicesOf("apps/cli/image/image.ts")).toContain("deploy-compose");

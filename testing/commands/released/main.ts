@@ -25,7 +25,7 @@ const usage = `npm run check -- released [PART…]
 Fills directories with each release, opens them with the current build and compares what is read.
   PART                        only this format and data, such as 4-copies
   --list                      prints the names of the parts
-  --format 1|2|3|4|5          only with the release of this format (docs/run/upgrading.md); 3 adds its platform data
+  --format 1|2|3|4|5          only with the release of this format (docs/reference/releases.md); 3 adds its platform data
   --data NAME                 only this data: broker (its files), platform (what format 2 added), services (ksqlDB,
                               the lake, owners and roles), machine (--cores, bucket topics and the balancer), copies
                               (a backup and a standby), notices, teams (with secrets), rebuilds, job-folders (SQL's large

@@ -1,5 +1,5 @@
-// docs/apps/client/admin.md must list an equivalent for each method of Java's admin client. The method names are those of the interface in kafka-clients 4.3.0, as
-// javap prints it.
+// docs/apps/client/admin.md must list an equivalent for each method of Java's admin client. The method names are those
+// of the interface in kafka-clients 4.3.0, as javap prints it.
 import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";

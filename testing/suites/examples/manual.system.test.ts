@@ -130,6 +130,15 @@ test("there are programs to run, and one in each package's README", () => {
   );
 });
 
+test("the README's programs need no compiler", async () => {
+  const own = programs.filter(({ page }) => page === "README.md");
+  expect(own.length).toBeGreaterThan(0);
+  for (const { code, output } of own) {
+    writeInto(project, { "hello.mjs": code });
+    expect(await printedBy(project, ["hello.mjs"])).toBe(output);
+  }
+});
+
 test("no block that imports a package goes unchecked", () => {
   const imports = /^\s*(import (.* from )?["']|\} from ["'])|\brequire\(["']/m;
   const checked = marked("ts", "js", "typescript");

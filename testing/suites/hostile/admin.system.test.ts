@@ -1,5 +1,5 @@
-// Tests invalid topics and settings, sent to a broker and to the controller itself: section 3 of docs/internals/design/hostile-inputs.md. Each test has the name of its
-// row in that document.
+// Tests invalid topics and settings, sent to a broker and to the controller itself: section 3 of
+// docs/internals/design/hostile-inputs.md. Each test has the name of its row in that document.
 import { existsSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";

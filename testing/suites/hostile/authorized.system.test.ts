@@ -1,5 +1,6 @@
-// Tests the hostile inputs that need a login and an authorizer: rows of sections 1 to 3 of docs/internals/design/hostile-inputs.md. `mallory` may write, read and use
-// transactions on her own resources, and tries everything else. Each test has the name of its row in that document.
+// Tests the hostile inputs that need a login and an authorizer: rows of sections 1 to 3 of
+// docs/internals/design/hostile-inputs.md. `mallory` may write, read and use transactions on her own resources, and
+// tries everything else. Each test has the name of its row in that document.
 
 import { Admin } from "@blumfeld/client";
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";

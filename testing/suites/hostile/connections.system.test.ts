@@ -1,5 +1,5 @@
-// Tests connections that request too much, read nothing, or end abruptly: section 1 of docs/internals/design/hostile-inputs.md. Each test has the name of its row in that
-// document.
+// Tests connections that request too much, read nothing, or end abruptly: section 1 of
+// docs/internals/design/hostile-inputs.md. Each test has the name of its row in that document.
 
 import { ApiKey, decodeCorrelationId, decodeResponseFrame, encodeRequestFrame } from "@blumfeld/core/protocol";
 import { TcpNetwork } from "@blumfeld/host/transport";

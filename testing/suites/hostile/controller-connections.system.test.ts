@@ -1,5 +1,6 @@
-// Tests connections to a controller's listener that request too much, read nothing, or end abruptly: section 1 of docs/internals/design/hostile-inputs.md. The cluster
-// must keep working meanwhile. Each test has the name of its row in that document.
+// Tests connections to a controller's listener that request too much, read nothing, or end abruptly: section 1 of
+// docs/internals/design/hostile-inputs.md. The cluster must keep working meanwhile. Each test has the name of its row
+// in that document.
 
 import type { Uuid } from "@blumfeld/core/base";
 import { ApiKey, decodeCorrelationId, encodeRequestFrame } from "@blumfeld/core/protocol";

@@ -1,5 +1,5 @@
-// Tests the hostile inputs of docs/internals/design/hostile-inputs.md on a controller's listener: the same limits as on a client listener, and the requests that only a
-// controller accepts.
+// Tests the hostile inputs of docs/internals/design/hostile-inputs.md on a controller's listener: the same limits as on
+// a client listener, and the requests that only a controller accepts.
 import { type Uuid, uuidZero } from "@blumfeld/core/base";
 import { ApiKey, apis, ErrorCode, encodeRequestFrame } from "@blumfeld/core/protocol";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";

@@ -1,5 +1,5 @@
-// Tests invalid frames, and headers and bodies with false sizes: section 1 of docs/internals/design/hostile-inputs.md. Each test has the name of its row in that
-// document.
+// Tests invalid frames, and headers and bodies with false sizes: section 1 of docs/internals/design/hostile-inputs.md.
+// Each test has the name of its row in that document.
 import { ApiKey } from "@blumfeld/core/protocol";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { WireConnection } from "../../support/wire/index.ts";

@@ -1,4 +1,5 @@
-// Tests a rule of docs/internals/design/hostile-inputs.md for all inputs: invalid inputs of one kind cause one rate-limited log line, without payload or secrets.
+// Tests a rule of docs/internals/design/hostile-inputs.md for all inputs: invalid inputs of one kind cause one
+// rate-limited log line, without payload or secrets.
 import type { Logger } from "@blumfeld/core/base";
 import { startBroker } from "blumfeld";
 import { expect, test } from "vitest";

@@ -1,5 +1,6 @@
-// Tests a rule of docs/internals/design/hostile-inputs.md for all inputs: the process survives, and its memory is bounded by the bytes that it received, not by declared
-// sizes. The broker runs in a process of its own, so that only its memory is measured. Linux only, like the measurement.
+// Tests a rule of docs/internals/design/hostile-inputs.md for all inputs: the process survives, and its memory is
+// bounded by the bytes that it received, not by declared sizes. The broker runs in a process of its own, so that only
+// its memory is measured. Linux only, like the measurement.
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";

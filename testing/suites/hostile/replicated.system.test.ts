@@ -1,5 +1,6 @@
-// Tests hostile inputs for a partition with followers: rows of section 2 of docs/internals/design/hostile-inputs.md. The test sets the metadata itself, so that the
-// in-sync replicas shrink exactly between two requests. Each test has the name of its row in that document.
+// Tests hostile inputs for a partition with followers: rows of section 2 of docs/internals/design/hostile-inputs.md.
+// The test sets the metadata itself, so that the in-sync replicas shrink exactly between two requests. Each test has
+// the name of its row in that document.
 
 import { BrokerFixture, type FixtureClient } from "@blumfeld/broker/test-support/broker-fixture.ts";
 import { partitionIndexOf } from "@blumfeld/core/model";

@@ -1,5 +1,6 @@
-// Tests peers that fetch records and never read the responses (docs/internals/design/hostile-inputs.md), with a broker that sends records from files without reading them
-// into memory. When such a peer's connection ends, the broker must close the files that it was sending, also if they were deleted meanwhile.
+// Tests peers that fetch records and never read the responses (docs/internals/design/hostile-inputs.md), with a broker
+// that sends records from files without reading them into memory. When such a peer's connection ends, the broker must
+// close the files that it was sending, also if they were deleted meanwhile.
 import { mkdtempSync, readdirSync, readlinkSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,5 +1,6 @@
-// Tests hostile requests to share groups (section 3 of docs/internals/design/hostile-inputs.md): acknowledgements of records that the member does not hold, that
-// contradict themselves, or that come in an invalid session. A refused acknowledgement must change nothing: the member keeps its records.
+// Tests hostile requests to share groups (section 3 of docs/internals/design/hostile-inputs.md): acknowledgements of
+// records that the member does not hold, that contradict themselves, or that come in an invalid session. A refused
+// acknowledgement must change nothing: the member keeps its records.
 import { ErrorCode } from "@blumfeld/core/protocol";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import type { WireConnection } from "../../support/wire/index.ts";

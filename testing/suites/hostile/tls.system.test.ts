@@ -1,5 +1,6 @@
-// Tests bytes that are not TLS on a TLS port: section 1 of docs/internals/design/hostile-inputs.md. Connections that use another protocol must be closed, and TLS
-// connections must still write and read. Each test has the name of its row in that document.
+// Tests bytes that are not TLS on a TLS port: section 1 of docs/internals/design/hostile-inputs.md. Connections that
+// use another protocol must be closed, and TLS connections must still write and read. Each test has the name of its row
+// in that document.
 import { connect } from "node:net";
 import { Admin, Producer } from "@blumfeld/client";
 import { ApiKey, encodeRequestFrame } from "@blumfeld/core/protocol";

@@ -1,5 +1,5 @@
-// Tests JWTs with which no login may succeed: section 4 of docs/internals/design/hostile-inputs.md. After each of them, a valid token must still work. Each test has the
-// name of its row in that document.
+// Tests JWTs with which no login may succeed: section 4 of docs/internals/design/hostile-inputs.md. After each of them,
+// a valid token must still work. Each test has the name of its row in that document.
 import { createHmac, generateKeyPairSync } from "node:crypto";
 import http from "node:http";
 import type { AddressInfo } from "node:net";

@@ -1,4 +1,4 @@
-// The permissions that docs/run/balancer.md lists suffice, and a user without them is told so.
+// The permissions that docs/reference/operations.md lists suffice, and a user without them is told so.
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { startBalancer } from "@blumfeld/balancer";

@@ -2,12 +2,12 @@
 //
 // - A code block with a file name after its language is saved as that file.
 // - In a block marked `console`, each `$` line is run, and must succeed and print the lines below it. `…` stands for any
-//   text. With `console soon`, a command is repeated until it does.
+//   text. With `console soon`, a command is repeated until it does. `console fails` is the same for exit code 1.
 // - With `console terminal-N`, a command keeps running. It must print the lines below it, among others. `^C` ends it.
 //
 // Other tests run at the same time, so the page's ports are replaced by free ones, and changed back in the output.
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { delimiter, dirname, join } from "node:path";
 import { serviceTable } from "@blumfeld/cli/services/service-table.ts";
 import { calledServices } from "@blumfeld/terminal/connection/service-address";
 import { expect, onTestFailed } from "vitest";
@@ -81,7 +81,7 @@ export class Reader implements AsyncDisposable {
         const [first = "", ...lines] = step.trimEnd().split("\n");
         if (first === "^C") await this.#interrupt(title);
         else if (title.startsWith("terminal-")) await this.#start(title, first.slice(2), lines);
-        else await this.#run(first.slice(2), lines.join("\n"), title === "soon");
+        else await this.#run(first.slice(2), lines.join("\n"), title !== "", title === "fails" ? 1 : 0);
         commandCount++;
       }
     }
@@ -99,13 +99,13 @@ export class Reader implements AsyncDisposable {
     writeFileSync(file, this.#withRealPorts(text));
   }
 
-  async #run(command: string, expected: string, isRepeated: boolean): Promise<void> {
+  async #run(command: string, expected: string, isRepeated: boolean, expectedCode: number): Promise<void> {
     if (command.startsWith("export ")) return void this.#exports.push(command);
     const printed = async (): Promise<string> => {
       const options = { cwd: this.project, env: this.#env(), deadlineMs: patiently.timeout };
       const { code, output } = await run("bash", this.#shellArguments(command), options);
-      const text = this.#asOnPage(output) + (code === 0 ? "" : `\nended with code ${code}`);
-      return code === 0 && patternOf(expected).test(text) ? expected : `${text}\n`;
+      const text = this.#asOnPage(output) + (code === expectedCode ? "" : `\nended with code ${code}`);
+      return code === expectedCode && patternOf(expected).test(text) ? expected : `${text}\n`;
     };
     if (isRepeated) await expect.poll(printed, { ...patiently, message: command }).toBe(expected);
     else expect(await printed(), command).toBe(expected);
@@ -152,6 +152,7 @@ export class Reader implements AsyncDisposable {
       BLUM_CATALOG: `http://${address(ownPorts.catalog)}`,
       BLUM_GATEWAY: `http://${address(ownPorts.sql)}`,
       BLUM_KSQL: `http://${address(ownPorts.ksql)}`,
+      PATH: [join(this.project, "node_modules", ".bin"), process.env.PATH].join(delimiter),
       XDG_CONFIG_HOME: join(this.project, ".config"),
       PYTHONPATH: join(projectDir, "testing/commands/compat/lake/offline"),
       PYTHONDONTWRITEBYTECODE: "1",
@@ -187,6 +188,7 @@ function listeningFlags(command: string): string {
   if (!/^(npx )?blum start/.test(command) || command.includes("--config")) return "";
   const named = /--with (\S+)/.exec(command)?.[1]?.split(",") ?? [];
   if (command.includes("--watch")) named.push(...Object.keys(calledServices));
+  if (command.includes("--demo")) named.push("registry", "connect", "sql", "console");
   const all = serviceTable.filter(({ isOnlyByName }) => !isOnlyByName).map(({ name }) => name);
   // The services of a second cluster, and those that no page calls, take any free port.
   const isSecond = command.includes("--listen");

@@ -1,4 +1,4 @@
-// Decides what a user may see, read and change, by the cluster's ACLs. docs/run/security.md states the rules.
+// Decides what a user may see, read and change, by the cluster's ACLs. docs/reference/security.md states the rules.
 import { aclOperations } from "@blumfeld/client";
 import { RecentMap } from "@blumfeld/core/base";
 import type { User } from "@blumfeld/service";
@@ -148,7 +148,7 @@ export class Permissions {
       // that.
       const name = groupId.replace(/_-\d+$/, "_*");
       const start = prefix.replace(/_-$/, "_");
-      const nextStep = `the query needs the group, the topics and the transactional ids that begin with ${start}; docs/run/security.md has the commands`;
+      const nextStep = `the query needs the group, the topics and the transactional ids that begin with ${start}; docs/reference/security.md has the commands`;
       throw this.#context.rights.refusal(user, { operation: "read", type: "group", name }, nextStep);
     }
   }

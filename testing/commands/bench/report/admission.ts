@@ -27,7 +27,8 @@ export function mustBePublishable(run: Run, nodeVersion: string, imageNodeMajor:
     );
   for (const name of run.names) {
     const section = sections.find(({ names }) => names.test(name));
-    if (section === undefined) throw refusal(`docs/reference/performance.md has no table for ${name}; run it without --write`);
+    if (section === undefined)
+      throw refusal(`docs/reference/performance.md has no table for ${name}; run it without --write`);
     const against = section.peer?.against;
     if (against !== undefined && against !== run.against) throw refusal(`${name} needs --against ${against}`);
   }

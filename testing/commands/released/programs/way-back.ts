@@ -1,4 +1,4 @@
-// Follows "Back to an earlier release" of docs/run/upgrading.md with SQL jobs, and then upgrades again. Each job counts its
+// Follows "Back to an earlier release" of docs/reference/releases.md with SQL jobs, and then upgrades again. Each job counts its
 // rows, so a repeated result shows, and so does a state that has gone back.
 import { projectDir } from "../../compat/runner/cache.ts";
 import type { Outcome } from "../broker.ts";

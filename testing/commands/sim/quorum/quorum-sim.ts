@@ -1,5 +1,5 @@
-// A simulated quorum: it appends records under faults for some simulated seconds, then the faults end and everything must work again. docs/internals/design/simulation.md
-// says what the seed decides.
+// A simulated quorum: it appends records under faults for some simulated seconds, then the faults end and everything
+// must work again. docs/internals/design/simulation.md says what the seed decides.
 import type { Voter } from "@blumfeld/core/quorum";
 import { InvariantBroken, SimWorld } from "../world.ts";
 import { QuorumChecker } from "./checker.ts";

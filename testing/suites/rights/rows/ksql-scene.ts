@@ -8,7 +8,7 @@ export const ownPrefix = "_confluent-ksql-default_";
 export const fromStart = { "auto.offset.reset": "earliest" };
 export const on = (topic: string, format = "JSON") => `WITH (KAFKA_TOPIC = '${topic}', VALUE_FORMAT = '${format}')`;
 
-/** The entries that docs/run/security.md gives a user for the groups and topics of their queries. */
+/** The entries that docs/reference/security.md gives a user for the groups and topics of their queries. */
 export const ownNames = (user: Actor, prefix: string): string[] =>
   ["group", "topic"].map((type) => `allow ${user} all ${type}:${ownPrefix}${prefix}*`);
 

@@ -1,4 +1,4 @@
-// Who may do what in ksqlDB's server. The expected results are the rules of docs/run/security.md.
+// Who may do what in ksqlDB's server. The expected results are the rules of docs/reference/security.md.
 import { expect } from "vitest";
 import { type Actor, secrets, who } from "../actors.ts";
 import { each, type Operation, type RouteRow, type Table } from "../table.ts";

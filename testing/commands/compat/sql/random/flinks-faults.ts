@@ -1,5 +1,6 @@
 // Differences between Blumfeld and Flink that are allowed, because Flink's answer is wrong or depends on chance, and the few that Blumfeld has chosen.
-// docs/sql/language.md lists them for users. A rule names the cause of a difference, so that it does not hide a fault of Blumfeld in the same function.
+// docs/reference/sql-and-flink.md lists them for users. A rule names the cause of a difference, so that it does not
+// hide a fault of Blumfeld in the same function.
 import { isDeepStrictEqual } from "node:util";
 import { dateOf, dayMs, utc } from "@blumfeld/core/java";
 import type { Difference, DifferingRow } from "@blumfeld/sql/expressions/test-support/golden-expressions.ts";

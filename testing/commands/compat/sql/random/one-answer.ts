@@ -1,4 +1,4 @@
-// Changes a random query so that it has only one correct answer, and so that Flink finds it. docs/sql/language.md tells users about these cases.
+// Changes a random query so that it has only one correct answer, and so that Flink finds it. docs/reference/sql-and-flink.md tells users about these cases.
 import type { GoldenCase } from "@blumfeld/sql/plan/test-support/golden-case.ts";
 import { orderedCalls } from "./values.ts";
 
