@@ -23,7 +23,7 @@ const digitsMax = 38;
 
 /** A number that a DOUBLE may not hold exactly. */
 const plainLongNumber = /^-?(?=[\d.]{16})(0|[1-9]\d*)(\.\d+)?$/;
-const plainNumber = /^-?(0|[1-9]\d{0,39})(\.\d{1,40})?([eE][+-]?\d{1,2})?$/;
+const plainNumber = /^-?(0|[1-9]\d{0,39})(?:\.(\d{1,40}))?$/;
 const numberLike = /^\s*[+-]?[\d.,]{1,80}([eE][+-]?\d+)?\s*$/;
 const isoTime = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.(\d+))?(.*)$/;
 const localMs = timestampType(3);
@@ -170,6 +170,9 @@ export interface NumberColumn {
 class NumbersInStrings {
   readonly #shape = new Shape();
   #isPlain = true;
+  /** The numbers of digits after the point. */
+  readonly #scales = new Set<number>();
+  #hasTrailingZero = false;
   /** How many more values look like numbers than do not. */
   #majority = 0;
   /** The length that all values have, if they consist of digits. False: they differ. */
@@ -187,14 +190,25 @@ class NumbersInStrings {
     this.#majority += numberLike.test(text) ? 1 : -1;
     if (this.#length !== false)
       this.#length = (this.#length ?? text.length) === text.length && /^\d+$/.test(text) ? text.length : false;
-    this.#isPlain &&= plainNumber.test(text);
-    if (this.#isPlain) this.#shape.add(numberOf(text), 0, 0, 0);
+    const plain = this.#isPlain ? plainNumber.exec(text) : null;
+    this.#isPlain = plain !== null;
+    if (plain === null) return;
+    this.#shape.add(numberOf(text), 0, 0, 0);
+    const fraction = plain[2];
+    if (fraction === undefined) return;
+    this.#scales.add(fraction.length);
+    this.#hasTrailingZero ||= fraction.length > 1 && fraction.endsWith("0");
   }
 
   get column(): NumberColumn | null {
     if (this.#majority <= 0) return null;
     const type = this.#shape.type(false);
-    return { type: this.#isPlain && type !== stringType ? type : null, sortsAsText: this.#length !== false };
+    // Versions such as 1.1 and 1.10 are different strings, and would be the same number.
+    const isAmbiguous = this.#hasTrailingZero && this.#scales.size > 1;
+    return {
+      type: this.#isPlain && !isAmbiguous && type !== stringType ? type : null,
+      sortsAsText: this.#length !== false,
+    };
   }
 }
 

@@ -45,11 +45,20 @@ function withTimes({ records, times }: TablesOfTopic, isTime: (name: string) => 
   return withOptions({ ...records, columns }, { "json.timestamp-format.standard": "ISO-8601" });
 }
 
-/** The columns with numbers in strings for which the statement would get another result from strings than from numbers. */
-export const comparedNumbers = ({ numbers }: TablesOfTopic, uses: ColumnUses): [string, NumberColumn][] =>
-  [...(numbers ?? [])].filter(
-    ([name, { sortsAsText }]) => uses.asNumber.has(name) || (uses.ordered.has(name) && !sortsAsText),
-  );
+/**
+ * The columns with numbers in strings for which the statement would get another result from strings than from numbers.
+ * Numbers of one length sort as their strings do, unless `mayGrow` says that longer ones can still arrive.
+ */
+export function comparedNumbers(
+  { numbers }: TablesOfTopic,
+  uses: ColumnUses,
+  mayGrow = false,
+): [string, NumberColumn][] {
+  return [...(numbers ?? [])].filter(([name, { sortsAsText, type }]) => {
+    const isOrderSafe = sortsAsText && !(mayGrow && type !== null);
+    return uses.asNumber.has(name) || (uses.sorted.has(name) && !isOrderSafe);
+  });
+}
 
 function withNumbers(table: CatalogTable, topic: TablesOfTopic, uses: ColumnUses): CatalogTable {
   const numbers = new Map(comparedNumbers(topic, uses).filter(([name]) => !uses.asString.has(name)));

@@ -236,7 +236,13 @@ async function sampledFormats(
   let formats = known === null ? await plainFormats(sample, size, values, lateness) : onlyFormat(known);
   if (known === null && (values.length === 0 || formats.format.options === plainJsonOptions))
     formats = withDeclaredColumns(formats, await schemas.plainSchemaOf(topic));
-  const rows = known === null && declared === null ? embeddedRows(records) : null;
+  // Older records without a schema would give the topic further columns.
+  const hasSchemas =
+    formats.format.columns
+      .map(({ name }) => name)
+      .toSorted()
+      .join() === "payload,schema";
+  const rows = known === null && declared === null && hasSchemas ? embeddedRows(records) : null;
   if (rows !== null) formats = { ...formats, format: { ...formats.format, rows } };
   // The newest values alone may be integers where older ones have fractions.
   if (declared !== null && known === null && formats.format === rawFormat)

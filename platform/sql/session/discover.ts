@@ -24,6 +24,9 @@ const rowsSuffix = "$rows";
 
 const topicOf = (name: string): string => name.replace(/\$(records|rows)$/, "");
 
+const isBatchMode = (settings: ReadonlyMap<string, string>): boolean =>
+  settings.get("execution.runtime-mode")?.toLowerCase() === "batch";
+
 /** `open` is called only if the statement needs the cluster. */
 export async function discoverTopics(
   open: () => Promise<TopicTables>,
@@ -52,7 +55,11 @@ export async function discoverTopics(
         );
       if (found !== null) catalogs.topics.found.set(name, wantsRecords ? { ...found, rows: null } : found);
     }
-    if (catalogs.topics.found.size === 0 || chooseTables(statement, session)) return;
+    if (catalogs.topics.found.size === 0) return;
+    if (!chooseTables(statement, session)) continue;
+    // A small sample may have only integers where other records have fractions.
+    const { found, uses } = catalogs.topics;
+    if ([...found.values()].every((topic) => comparedNumbers(topic, uses).length === 0)) return;
   }
 }
 
@@ -77,7 +84,7 @@ export function topicHints(uses: readonly TableUse[], { state }: Session): strin
     if (operation !== "read" || description === undefined || !isByName) return [];
     const topic = found.get(name)!;
     const hint = name.endsWith(recordsSuffix) ? null : deletionsHint(topicOf(name), topic, table);
-    const texts = comparedNumbers(topic, state.catalogs.topics.uses)
+    const texts = comparedNumbers(topic, state.catalogs.topics.uses, !isBatchMode(state.settings))
       .filter(([column]) => table.columns.some((each) => each.name === column && isCharacter(each.type)))
       .map(([column]) => textNumbersHint(column, topicOf(name)));
     return [hint ?? [], texts].flat();
@@ -101,18 +108,22 @@ function showsRowsAtOnce(statement: Statement, { state }: Session): boolean {
 type Choice = (topic: TablesOfTopic, name: string) => CatalogTable;
 
 /** The forms that need nothing but the records' values, and the others. Each list has the preferred form first. */
-const numbersFirst = (forms: readonly TopicForm[]): TopicForm[] =>
-  [true, false].flatMap((hasNumbers) => forms.map((form) => ({ ...form, hasNumbers })));
-const plainForms = numbersFirst([{ times: "onlyUsed" }, { times: "none" }]).concat({ times: "none", isNewest: true });
-const richForms: readonly TopicForm[] = [
-  ...numbersFirst(
-    [false, true].flatMap((hasEventTime) =>
-      (["used", "all"] as const).map((times) => ({ times, hasMetadata: true, hasEventTime })),
-    ),
-  ),
-  // A statement that fails gets the last form, which has all that it names, and no time that it takes for a string.
-  { times: "used", hasMetadata: true, hasEventTime: true, hasNumbers: true },
-];
+function formsFor(statement: Statement): readonly (readonly TopicForm[])[] {
+  // A job that writes must keep its columns when its script is applied again, whatever records have arrived since. So
+  // it gets numbers only if it is invalid with strings, and otherwise a warning.
+  const withNumbers = (forms: readonly TopicForm[]): TopicForm[] =>
+    (statement.kind === "query" ? [true, false] : [false, true]).flatMap((hasNumbers) =>
+      forms.map((form) => ({ ...form, hasNumbers })),
+    );
+  const rich = [false, true].flatMap((hasEventTime) =>
+    (["used", "all"] as const).map((times) => ({ times, hasMetadata: true, hasEventTime })),
+  );
+  return [
+    [...withNumbers([{ times: "onlyUsed" }, { times: "none" }]), { times: "none", isNewest: true }],
+    // A statement that fails gets the last form, which has all that it names, and no time that it takes for a string.
+    [...withNumbers(rich), { times: "used", hasMetadata: true, hasEventTime: true, hasNumbers: true }],
+  ];
+}
 
 function choicesFor(statement: Statement, { state }: Session): readonly (readonly Choice[])[] {
   if (statement.kind === "showCreate") return [[(topic) => shownForm(topic, false)]];
@@ -134,7 +145,7 @@ function choicesFor(statement: Statement, { state }: Session): readonly (readonl
     (form: TopicForm, isNarrow: boolean): Choice =>
     (topic, name) =>
       isNarrow && !read.has(name) ? writtenForm(topic) : readForm(topic, form, uses, hasIdleTimeout);
-  return [plainForms, richForms].map((forms) =>
+  return formsFor(statement).map((forms) =>
     [true, false].flatMap((isNarrow) => forms.map((form) => choice(form, isNarrow))),
   );
 }
@@ -161,7 +172,7 @@ function chooseTables(statement: Statement, session: Session): boolean {
   const { catalogs, settings } = session.state;
   const { found, tables } = catalogs.topics;
   // In batch mode a query must end, so it reads only the records that are there when it starts.
-  const isBatch = settings.get("execution.runtime-mode")?.toLowerCase() === "batch";
+  const isBatch = isBatchMode(settings);
   const bounded = (table: CatalogTable): CatalogTable =>
     isBatch ? { ...table, options: new Map([...table.options, ["scan.bounded.mode", "latest-offset"]]) } : table;
   /** Returns a text that is the same for the same tables. */

@@ -289,9 +289,9 @@ const warningsOf = async (query: string): Promise<string> => {
 
 describe("numbers in strings", () => {
   const rows = [
-    { id: "9", amount: "9.5", zip: "01067", local: "9,5" },
-    { id: "10", amount: "100", zip: "10115", local: "100" },
-    { id: "11", amount: "-25", zip: "20095", local: "25" },
+    { id: "9", amount: "9.5", zip: "01067", local: "9,5", version: "1.1", least: "5" },
+    { id: "10", amount: "100", zip: "10115", local: "100", version: "1.10", least: "5" },
+    { id: "11", amount: "-25", zip: "20095", local: "25", version: "1.9", least: "5" },
   ];
   beforeAll(() =>
     fill(
@@ -306,14 +306,37 @@ describe("numbers in strings", () => {
     ["SELECT amount, zip FROM cells ORDER BY id LIMIT 1", "9.5 | 01067"],
     ["SELECT MIN(zip), MAX(amount || '!') FROM cells", "01067 | 9.5!"],
     ["SELECT amount FROM cells WHERE id = '10'", "100"],
+    ["SELECT MAX(a) FROM (SELECT b AS a FROM (SELECT amount AS b FROM cells))", "100.0"],
+    ["SELECT zip, amount FROM cells ORDER BY 2 DESC LIMIT 1", "10115 | 100.0"],
+    ["SELECT COUNT(*) FROM cells WHERE id > `least`", "3"],
   ])("%s", async (query, row) => {
     expect(await batch(query)).toEqual([row]);
     expect(await warningsOf(query)).toBe("");
   });
 
-  test.each(["SELECT MAX(`local`) FROM cells", "SELECT MAX(amount) FROM cells WHERE amount LIKE '%5'"])(
-    "%s warns that it compares strings",
-    async (query) => expect(await warningsOf(query)).toContain("is read as a STRING"),
+  test("versions stay apart", async () => {
+    expect(await batch("SELECT version FROM cells GROUP BY version ORDER BY version")).toEqual(["1.1", "1.10", "1.9"]);
+  });
+
+  test("a job that writes gets numbers only where strings are invalid", async () => {
+    const sink = (type: string) => `CREATE TABLE sink (a ${type}) WITH ('connector' = 'blackhole')`;
+    const settings = { "execution.runtime-mode": "batch", "table.dml-sync": "true" };
+    const sorted = await start(
+      settings,
+      sink("STRING"),
+      "INSERT INTO sink SELECT CAST(MAX(amount) AS STRING) FROM cells",
+    );
+    expect(sorted.warnings).toEqual([expect.stringContaining("amount of cells is read as a STRING")]);
+    const summed = await start(settings, sink("DOUBLE"), "INSERT INTO sink SELECT SUM(amount) FROM cells");
+    expect(summed.warnings ?? []).toEqual([]);
+  });
+
+  test.each([
+    "SELECT MAX(`local`) FROM cells",
+    "SELECT MAX(COALESCE(amount, '0')) FROM cells",
+    "SELECT MAX(amount) FROM cells WHERE amount LIKE '%5'",
+  ])("%s warns that it compares strings", async (query) =>
+    expect(await warningsOf(query)).toContain("is read as a STRING"),
   );
 });
 
@@ -356,7 +379,7 @@ describe("Connect's JSON with schemas", () => {
     ]);
     expect(await batch("SELECT COUNT(*), SUM(price) FROM copied")).toEqual(["2 | 12.50"]);
     expect(engine.jobs.all().at(-1)!.status.changedValues).toMatchObject([
-      { count: 1, reason: /lacks the column price/ },
+      { count: 1, reason: expect.stringContaining("lacks the column price") },
     ]);
   });
 });

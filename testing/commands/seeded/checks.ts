@@ -182,7 +182,7 @@ export const seededChecks: readonly SeededCheck[] = [
     words: "sql-sources",
     runSeed: ["sql-sources/run-seed", "runSourcesSeed"],
     folders: ["platform/sql/connectors", "platform/sql/formats", "platform/sql/plan", "platform/sql/catalog"],
-    ciSeeds: 40,
+    ciSeeds: 42,
     longSeeds: 1000,
     isTimed: true,
   },

@@ -139,6 +139,22 @@ async function capture(table: SourceTable, site: Site, choice: Choices, converte
   );
 }
 
+/** Writes rows as JsonConverter does, each with its schema. */
+async function produceWithSchemas(table: SourceTable, site: Site, choice: Choices): Promise<void> {
+  await createTopic(table, site, choice);
+  const fields = Object.entries(capturedColumns).map(([field, { name, type }]) => ({
+    field,
+    name,
+    type,
+    optional: true,
+  }));
+  const records = table.changes.map(({ after }) => {
+    const payload = { ...after, ts: Date.parse(`${after!.ts}Z`) };
+    return { topic: `${table.name}_topic`, value: JSON.stringify({ schema: { type: "struct", fields }, payload }) };
+  });
+  await site.producer.send(records);
+}
+
 /** Reads a topic by its name, without a declaration. */
 const viewOfTopic = ({ name }: SourceTable): string =>
   `CREATE VIEW ${name} AS SELECT CAST(a AS INT) AS a, b, CAST(c AS BIGINT) AS c, CAST(m AS DECIMAL(8, 2)) AS m, ts
@@ -179,6 +195,14 @@ export const sourceKinds: readonly SourceKind[] = [
       return declare(table, topicOptions(table.name, site, format));
     },
   ),
+  ...kinds("kafka", "changes", ["debezium-connect-json"], async (table, site, choice, format) => {
+    await capture(table, site, choice, "JsonConverter");
+    return declare(table, topicOptions(table.name, site, format));
+  }),
+  ...kinds("kafka", "inserts", ["connect-json"], async (table, site, choice, format) => {
+    await produceWithSchemas(table, site, choice);
+    return declare(table, topicOptions(table.name, site, format));
+  }),
   ...kinds("upsert-kafka", "keyed changes", rowFormats, upsert),
   ...kinds("upsert-kafka", "keyed changes", ["ksql", "windowed"], ksqlTable),
   ...kinds("upsert-kafka", "keyed changes", ["ksql-confluent"], async (table, site, choice, format) => {
@@ -189,10 +213,15 @@ export const sourceKinds: readonly SourceKind[] = [
     await upsert(table, site, choice, choice.of(rowFormats));
     return viewOfTopic(table);
   }),
-  ...kinds("a topic's name", "keyed changes", converters, async (table, site, choice, converter) => {
-    await capture(table, site, choice, converter);
-    return viewOfTopic(table);
-  }),
+  ...kinds(
+    "a topic's name",
+    "keyed changes",
+    [...converters, "JsonConverter"],
+    async (table, site, choice, converter) => {
+      await capture(table, site, choice, converter);
+      return viewOfTopic(table);
+    },
+  ),
   ...kinds("filesystem", "inserts", ["json", "csv", "avro", "parquet"], (table, site, _, format) =>
     insert(table, site, fileOptions(join(site.folder, table.name), format)),
   ),

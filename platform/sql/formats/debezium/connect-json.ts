@@ -55,7 +55,8 @@ class EnvelopeRows implements RowReader {
       if (!this.#readers.has(schema)) this.#readers.set(schema, this.#readerFor(schema));
       this.#readers.get(schema)!(value, (kind, row) => changes.push([kind, row]));
     } catch (error) {
-      throw new SqlError("run", `a record cannot be read as ${this.#format}: ${(error as Error).message}`);
+      const advice = `\`${this.#target.table.topic}$records\` reads the records as plain JSON`;
+      throw new SqlError("run", `a record cannot be read as ${this.#format}: ${(error as Error).message}; ${advice}`);
     }
     for (const [kind, row] of changes) take(kind, row);
   }
