@@ -66,7 +66,7 @@ class Reference {
     };
     const parts = [
       `# ${published.name}`,
-      `${published.description} [Its README](../../${published.folder}/README.md) has a first program.`,
+      `${published.description} [Its README](../../../${published.folder}/README.md) has a first program.`,
     ];
     for (const [path, file] of Object.entries(published.entries)) {
       const entries = this.#exports.get(file)!;

@@ -27,6 +27,9 @@ export interface DeleteFlags extends ConnectionFlags {
 
 const serviceMsMax = 2000;
 
+const unknownText = (error: unknown): string =>
+  `Warning: what the deletion affects is unknown: ${plainText(errorMessage(error))}\n`;
+
 /** Resolves with whether to delete. Rejects for a service's topic, and if the user declines. */
 export async function confirmDeletion(io: CliIo, flags: DeleteFlags, admin: Admin, names: readonly string[]) {
   const described = await admin.describeTopics(names);
@@ -41,7 +44,7 @@ export async function confirmDeletion(io: CliIo, flags: DeleteFlags, admin: Admi
   if (topics.length === 0) return true;
   // A user may have the permission to delete a topic, and not that to look at its users.
   const preview = await previewOf(io, flags, admin, topics).catch((error: unknown) => {
-    io.error(`Warning: what the deletion affects is unknown: ${plainText(errorMessage(error))}\n`);
+    io.error(unknownText(error));
     return null;
   });
   if (preview !== null) io.error(previewText(preview));
@@ -66,7 +69,11 @@ async function requireConsent(names: readonly string[]): Promise<void> {
 
 /** The lines that say who uses a topic, for `blum topic truncate`. */
 export async function usersText(io: CliIo, flags: ConnectionFlags, admin: Admin, topic: string): Promise<string> {
-  return previewText({ ...(await previewUsers(await clusterOf(io, flags, admin), topic)), lost: null, stays: [] });
+  try {
+    return previewText({ ...(await previewUsers(await clusterOf(io, flags, admin), topic)), lost: null, stays: [] });
+  } catch (error) {
+    return unknownText(error);
+  }
 }
 
 async function previewOf(io: CliIo, flags: DeleteFlags, admin: Admin, topics: Parameters<typeof previewDeletion>[1]) {
@@ -108,10 +115,9 @@ async function servicesOf(io: CliIo, flags: DeleteFlags, admin: Admin): Promise<
 
 function previewText({ effects, hit, lost, stays }: Omit<DeletionPreview, "isMissed" | "serviceTopics">): string {
   const newest = lost?.toMs == null ? "" : `, the newest from ${new Date(lost.toMs).toISOString().slice(0, 19)}Z`;
+  const count = lost?.offsets == null ? "an unknown number of" : `up to ${lost.offsets.toLocaleString("en")}`;
   const lines = [
-    ...(lost === null
-      ? []
-      : [`The deletion loses up to ${lost.offsets?.toLocaleString("en") ?? "all"} records${newest}.`]),
+    ...(lost === null ? [] : [`The deletion loses ${count} records${newest}.`]),
     ...effects.filter(({ level }) => level !== "info").map(({ text }) => text),
     ...hit.map(({ about, text }) => `The ${about.kind} \`${about.name}\` ${text}.`),
     ...(stays.length === 0 ? [] : [`These stay: ${stays.join(", ")}.`]),

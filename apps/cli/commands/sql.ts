@@ -99,7 +99,7 @@ async function run(io: CliIo, statements: string | undefined, flags: SqlFlags): 
   const parsed = flags.gateway === undefined && script !== undefined ? statementsOf(script) : [];
   const isAnswer = given !== undefined && !parsed.some(isInsert);
   const catalog = flags.catalog ?? (io.environment.BLUM_SQL_CATALOG || undefined);
-  const isForGateway = !isRemote && catalog === undefined && needsOnlyGateway(parsed);
+  const isForGateway = !isRemote && catalog === undefined && flags.registry === undefined && needsOnlyGateway(parsed);
   const gateway = isRemote ? await gatewayOf(io, flags) : isForGateway ? await runningGateway(io, flags) : undefined;
   if (isForGateway && gateway !== undefined)
     io.error(`${colors.dim(`In the SQL gateway at ${withoutUrlSecrets(gateway.url)}`)}\n`);

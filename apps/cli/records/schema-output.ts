@@ -30,6 +30,7 @@ function seemsToHaveSchema(message: Message, part: Part): boolean {
 /** The types whose values a reader would not recognize in Connect's JSON, such as 12.50 in "BOI=". */
 const encodedTypes = /connect\.data\.(Decimal|Date|Time)|VariableScaleDecimal|io\.debezium\.time\.(?!Zoned|Iso)/;
 
+const hintSecondsMax = "2";
 /** ksqlDB writes the names of its columns in upper case. Other topics need no request for their settings. */
 const upperCaseField = /^\{"[A-Z][A-Z0-9_]*":/;
 
@@ -78,8 +79,10 @@ export class SchemaOutput {
     if (mayBeEnvelope(value) && encodedTypes.test(value))
       return this.#note(message, "value", "has decimals or times in Connect's encoding. --payload makes them readable");
     if (!upperCaseField.test(value) || this.#flags.quiet === true) return;
-    const table = await withAdmin(this.#io, this.#flags, (admin) => describeTable(admin, message.topic));
-    const { columns = [], writer } = table.definition ?? {};
+    const flags = { ...this.#flags, timeout: hintSecondsMax };
+    // The records are printed with or without the hint.
+    const table = await withAdmin(this.#io, flags, (admin) => describeTable(admin, message.topic)).catch(() => null);
+    const { columns = [], writer } = table?.definition ?? {};
     if (writer === "ksql" && columns.some(({ type }) => /\b(DATE|TIME)/.test(type)))
       this.#note(
         message,

@@ -22,8 +22,13 @@ const definesOnly = (statement: Statement): boolean =>
  * Whether a script would show and keep nothing outside of a gateway. One that goes on to query its materialized table
  * works in the private session too, where the table is a view.
  */
-export const needsOnlyGateway = (script: readonly Statement[]): boolean =>
-  script.some(isAboutGateway) && script.every((each) => isAboutGateway(each) || isSetting(each) || definesOnly(each));
+export function needsOnlyGateway(script: readonly Statement[]): boolean {
+  // Such a DROP does no harm in the private session, and must not begin to delete the gateway's table.
+  if (script.some((each) => each.kind === "drop" && (each.ifExists || script.length > 1))) return false;
+  return (
+    script.some(isAboutGateway) && script.every((each) => isAboutGateway(each) || isSetting(each) || definesOnly(each))
+  );
+}
 
 /** Whether a script only defines things for its own session. */
 export const keepsNothing = (script: readonly Statement[]): boolean =>

@@ -15,5 +15,7 @@ export interface KeptLog {
 export interface SourceTraces {
   /** Each with a description, such as "the replication slot shop", and the statements that remove it. */
   readonly traces: readonly { readonly what: string; readonly sql: string }[];
+  /** Like `traces`, but others may use these too, so a removal leaves them. */
+  readonly shared?: SourceTraces["traces"];
   readonly keptLog: KeptLog | null;
 }

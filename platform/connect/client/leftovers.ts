@@ -2,7 +2,7 @@
 import type { SourceTraces } from "../api/traces.ts";
 import { ConnectCallError, type ConnectClient, pathOf } from "./connect-client.ts";
 
-export interface Leftovers extends SourceTraces {
+export interface Leftovers extends Required<SourceTraces> {
   /** What the user should know before the deletion. Null if nothing harmful stays. */
   readonly warning: string | null;
 }
@@ -10,11 +10,15 @@ export interface Leftovers extends SourceTraces {
 /** Ask before the deletion: afterwards the worker no longer knows the database. */
 export async function leftoversOf(worker: Pick<ConnectClient, "call">, connector: string): Promise<Leftovers> {
   try {
-    const { keptLog = null, traces = [] } = (await worker.call("GET", `${pathOf(connector)}/traces`)) as SourceTraces;
+    const {
+      keptLog = null,
+      shared = [],
+      traces = [],
+    } = (await worker.call("GET", `${pathOf(connector)}/traces`)) as SourceTraces;
     const warning =
       keptLog &&
       `The database keeps its log for the replication slot ${keptLog.slot}, until its disk is full or the slot is dropped.`;
-    return { traces, keptLog, warning };
+    return { traces, shared, keptLog, warning };
   } catch (error) {
     if (!(error instanceof ConnectCallError)) throw error;
     // Apache Kafka's worker lacks the route, and a missing connector is reported by the deletion.
@@ -22,6 +26,6 @@ export async function leftoversOf(worker: Pick<ConnectClient, "call">, connector
       error.status === 404 || error.status === 405
         ? null
         : `It is unknown whether a replication slot stays in a database, where it would fill the disk: ${error.message}`;
-    return { traces: [], keptLog: null, warning };
+    return { traces: [], shared: [], keptLog: null, warning };
   }
 }

@@ -4,14 +4,18 @@ import { mebibyte } from "@blumfeld/core/base";
 import { Database } from "./base/database.ts";
 import { publicationOf } from "./base/settings.ts";
 import { slotFacts } from "./reading/slot.ts";
-import { postgresTraces, removePostgresTraces } from "./traces.ts";
+import { type DatabaseTrace, isSlot, postgresTraces, removePostgresTraces } from "./traces.ts";
 
 export async function sourceTraces(given: Config, action: TraceAction): Promise<SourceTraces> {
   // A publication that `blum lake add` has not named for this source may be older than the connector, or have other readers.
   const isOwn = publicationOf(given) === `blum_lake_${given["topic.prefix"]}`;
-  const config = isOwn ? given : { ...given, "publication.autocreate.mode": "disabled" };
-  if (action === "remove") return { traces: await removePostgresTraces(config), keptLog: null };
-  return { traces: await postgresTraces(config), keptLog: await keptLogOf(config) };
+  const isReadyMade = given["publication.autocreate.mode"]?.trim().toLowerCase() === "disabled";
+  // The event triggers protect the application from the publication, so they stay as long as it does.
+  const isRemoved = (trace: DatabaseTrace): boolean => isOwn || isReadyMade || isSlot(trace);
+  if (action === "remove") return { traces: await removePostgresTraces(given, isRemoved), keptLog: null };
+  const all = await postgresTraces(given);
+  const shared = all.filter((trace) => !isRemoved(trace));
+  return { traces: all.filter(isRemoved), ...(shared.length > 0 && { shared }), keptLog: await keptLogOf(given) };
 }
 
 async function keptLogOf(config: Config): Promise<KeptLog | null> {

@@ -20,6 +20,7 @@ export interface DatabaseTrace {
 /** The slot of a connector that has just stopped is in use until the server notices that. */
 const releaseAttemptsMax = 100;
 const releasePauseMs = 100;
+const slotText = "the replication slot";
 
 /** Lists what `removePostgresTraces` would remove. Changes nothing. */
 export async function postgresTraces(config: Config): Promise<DatabaseTrace[]> {
@@ -27,12 +28,17 @@ export async function postgresTraces(config: Config): Promise<DatabaseTrace[]> {
   return tracesIn(session, config).finally(() => session.close());
 }
 
+export const isSlot = ({ what }: DatabaseTrace): boolean => what.startsWith(slotText);
+
 /** Call this when the connector has stopped. Returns what was removed. After a failure, it can be called again. */
-export async function removePostgresTraces(config: Config): Promise<DatabaseTrace[]> {
+export async function removePostgresTraces(
+  config: Config,
+  isRemoved = (_: DatabaseTrace) => true,
+): Promise<DatabaseTrace[]> {
   const database = new Database(config);
   const session = await database.connect();
   try {
-    const traces = await tracesIn(session, config);
+    const traces = (await tracesIn(session, config)).filter(isRemoved);
     const queries = yieldingQueries({ database, session, timers: systemTimers });
     for (const { sql } of traces) await whenReleased(() => queries.query(sql));
     return traces;
@@ -62,7 +68,7 @@ async function tracesIn(session: Session, config: Config): Promise<DatabaseTrace
     (await session.query(`SELECT FROM pg_catalog.${rows}`, [name])).length > 0;
   const traces: DatabaseTrace[] = [];
   if (await exists("pg_replication_slots WHERE slot_name = $1 AND database = current_database()", slot))
-    traces.push({ what: `the replication slot ${slot}`, sql: `SELECT pg_drop_replication_slot(${literal(slot)});` });
+    traces.push({ what: `${slotText} ${slot}`, sql: `SELECT pg_drop_replication_slot(${literal(slot)});` });
   const isReadyMade = config["publication.autocreate.mode"]?.trim().toLowerCase() === "disabled";
   if (
     !isReadyMade &&

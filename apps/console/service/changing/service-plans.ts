@@ -247,7 +247,7 @@ export const planConnectorAction: Planner<"connector.act"> = async (asked, { act
   return {
     sheet: sheet(`${verb![0]!.toUpperCase()}${verb!.slice(1)} connector ${name}`, {
       effects: [isLoss ? loss(effect) : info(effect), ...(left?.warning ? [warning(left.warning)] : [])],
-      stays: left?.traces.map(({ what }) => what) ?? [],
+      stays: left === null ? [] : [...left.traces, ...left.shared].map(({ what }) => what),
       commands: [blum("connector", verb, name, ...flags)],
       delayMs: isLoss ? regretMs : 0,
     }),

@@ -113,8 +113,10 @@ async function lossOf(view: ClusterView, topics: readonly TopicDescription[]): P
     found.flatMap(({ timestamp }) => (timestamp >= 0 ? [timestamp] : []));
   const least = times(oldest).reduce<number | null>((min, time) => (min === null ? time : Math.min(min, time)), null);
   const most = times(newest).reduce<number | null>((max, time) => (max === null ? time : Math.max(max, time)), null);
+  const offsets = ends.reduce((sum, { offset }, at) => sum + Math.max(0, offset - Math.max(0, firsts[at]!.offset)), 0);
   return {
-    offsets: ends.reduce((sum, { offset }, at) => sum + Math.max(0, offset - Math.max(0, firsts[at]!.offset)), 0),
+    // A partition without a leader would count as empty.
+    offsets: ends.some(({ error }) => error !== null) ? null : offsets,
     bytes: disks.value === null ? null : topics.reduce((sum, { name }) => sum + (disks.value!.bytesOf(name) ?? 0), 0),
     fromMs: least,
     toMs: most,
@@ -149,7 +151,8 @@ export const planDelete = async (
     leftOf(asked, names),
   ]);
   const { effects, hit } = users;
-  const isMissed = hit.length + effects.length > 0 || (lost.toMs !== null && clock.wallMs() - lost.toMs < missedMs);
+  const mayBeRecent = lost.offsets === null || (lost.toMs !== null && clock.wallMs() - lost.toMs < missedMs);
+  const isMissed = hit.length + effects.length > 0 || mayBeRecent;
   const [broker] = (await view.cluster.part(60_000)).value?.nodes ?? [];
   const creating =
     broker === undefined
