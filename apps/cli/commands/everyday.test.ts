@@ -31,7 +31,14 @@ describe("produce", () => {
     );
   });
 
+  test("reads decimal commas if it is told to", async () => {
+    await blum("produce commas --input csv --numbers v --decimal-comma", "a;v\nx;-1.234,50\ny;12.500\n");
+    expect((await blum("consume commas --exit")).out).toBe('{"a":"x","v":-1234.50}\n{"a":"y","v":12500}\n');
+  });
+
   test.each([
+    ["--input csv --numbers v", "a;v\nx;9,5\n", 1, "add --decimal-comma"],
+    ["--input csv --numbers v --decimal-comma", "a;v\nx;9.5\n", 1, "9.5 of the column v is not a number"],
     ["--input csv --numbers zip", table, 1, "the cell 01067 of the column zip is not a number"],
     ["--input csv --numbers price", table, 1, "no column is named price"],
     ["--input csv --key id", table, 0, "--key-column id takes the keys"],

@@ -29,6 +29,7 @@ import { readScript, statementsOf } from "../sql/script.ts";
 import type { ShellSession } from "../sql/shell-session.ts";
 import { openShell } from "../sql/sql-shell.ts";
 import { type Script, statementFailure } from "../sql/statement-failure.ts";
+import { tableWarnings } from "../sql/table-warnings.ts";
 
 const examples = `
 Examples:
@@ -120,6 +121,7 @@ async function run(io: CliIo, statements: string | undefined, flags: SqlFlags): 
       // A signal is the usual end of a streaming job, but it leaves the result of a batch job incomplete.
       if (!(await runScript(io, session, script, options)) && session.isBatch?.() === true)
         throw new CliFailure("stopped before the end, so the result is incomplete", null, exitCode.interrupted);
+      for (const warning of await tableWarnings(io, flags, session.keyedTopics?.() ?? [])) warn(io, warning);
       if (gateway === undefined && catalog === undefined && keepsNothing(parsed)) warn(io, nothingKeptWarning);
     } else if (io.isTerminal) await runPrompt(io, session, options);
     else

@@ -14,6 +14,8 @@ export interface CsvOptions {
   readonly fixedKey?: string | undefined;
   /** The columns whose cells become JSON numbers. An empty cell becomes null. */
   readonly numbers?: readonly string[];
+  /** Whether these columns have a comma before the fraction, and may have points between thousands. */
+  readonly hasDecimalComma?: boolean | undefined;
   /** At the end of the table, this gets the other columns that have only numbers, except for that of the keys. */
   readonly textNumbers?: Set<string> | undefined;
   /** What to do with rows that contain totals instead of data. */
@@ -33,6 +35,7 @@ export interface CsvRecord {
 const titleRowsMax = 20;
 const totalWord = /^(?:(?:grand|sub)[ -]?)?totals?\b|^(?:sum|summe|gesamt|insgesamt|somme|suma|totale)\b/i;
 const plainNumber = /^-?(0|[1-9]\d*)(\.\d+)?([eE][+-]?\d+)?$/;
+const numberWithComma = /^-?(\d+|[1-9]\d{0,2}(\.\d{3})+)(,\d+)?$/;
 const separatorStep = "correct the line, or name the delimiter of the cells with --separator";
 
 export async function* csvRecords(rows: AsyncIterable<CsvRow>, options: CsvOptions): AsyncGenerator<CsvRecord> {
@@ -124,9 +127,12 @@ class Table {
     }
     const text = cell.trim();
     if (text === "") return "null";
+    const { hasDecimalComma = false } = this.#options;
+    const number = hasDecimalComma ? withDecimalPoint(text) : text;
     // The digits stay as they are, because a JavaScript number would round long ones.
-    if (plainNumber.test(text)) return text;
-    const nextStep = "write it like -1234.5, without grouping or leading zeros, or omit the column from --numbers";
+    if (plainNumber.test(number)) return number;
+    const form = hasDecimalComma ? "-1.234,5" : "-1234.5, or add --decimal-comma for -1.234,5";
+    const nextStep = `write it without leading zeros like ${form}; or omit the column from --numbers`;
     return this.#refuse(line, `the cell ${cell} of the column ${this.#names[at]} is not a number`, nextStep);
   }
 
@@ -147,3 +153,7 @@ function isTotal(cells: readonly string[]): boolean {
   const first = cells.find((cell) => cell.trim() !== "")?.trim() ?? "";
   return totalWord.test(first) && cells.some((cell) => cell.trim() === "");
 }
+
+/** Turns 1.234,5 into 1234.5. Returns an empty string for anything else, such as 1.5. */
+const withDecimalPoint = (text: string): string =>
+  numberWithComma.test(text) ? text.replaceAll(".", "").replace(",", ".") : "";

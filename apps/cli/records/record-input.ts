@@ -28,6 +28,7 @@ export interface InputFlags {
   readonly separator?: string;
   readonly keyColumn?: string;
   readonly numbers?: string;
+  readonly decimalComma?: boolean;
   readonly totals: string;
   readonly nullEmpty?: boolean;
   /** The key for records that have none in the input. */
@@ -71,6 +72,8 @@ export async function openInput(io: CliIo, options: InputOptions): Promise<Async
   if (flags.encoding === binary && (form === "json" || form === "csv"))
     throw usage(`--encoding binary cannot be combined with --input ${form}`, textStep);
   refuseOtherOptions(form, flags);
+  if (flags.decimalComma === true && flags.numbers === undefined)
+    throw usage("--decimal-comma needs --numbers", "name the columns, as in --numbers amount");
   // Check all file names before the first record is sent, so that the user can correct the command and repeat it.
   for (const file of files) if (file !== "-") await requireFile(file);
   const read = (name: string): AsyncGenerator<RecordRead> => {
@@ -179,9 +182,18 @@ async function* csv({ bytes, complete, file, flags, io, textNumbers, topic }: So
   const pieces = readPieces(bytes, textOptions(file, flags));
   const separator = flags.separator === undefined ? undefined : readEscapes(flags.separator);
   const note = (text: string): void => io.error(`${plainText(file === undefined ? text : `${file}, ${text}`)}\n`);
-  const { key: fixedKey, keyColumn } = flags;
+  const { decimalComma: hasDecimalComma, key: fixedKey, keyColumn } = flags;
   const numbers = commaList(flags.numbers);
-  const options = { file, note, fixedKey, keyColumn, numbers, textNumbers, totals: flags.totals as "stop" };
+  const options = {
+    file,
+    note,
+    fixedKey,
+    keyColumn,
+    numbers,
+    hasDecimalComma,
+    textNumbers,
+    totals: flags.totals as "stop",
+  };
   for await (const { key, place, value } of csvRecords(csvRows(pieces, { file, separator }), options))
     yield { record: complete({ topic, key: key ?? flags.key ?? null, value }), bytes: value.length, place };
 }

@@ -60,7 +60,7 @@ export function openLocalSession(
     ...(catalog === undefined ? {} : { catalogDirectory: catalog }),
     ...(registry === undefined ? {} : { registry }),
   });
-  const runner = engine.openRunner(settings);
+  const runner = engine.openSession(settings);
   const pageOf = (execution: Execution, changes: readonly ResultChange[], hasJsonCells: boolean): ShownPage => {
     const zone = sessionZone(runner.settings);
     const printers = execution.columns.map(({ type }) =>
@@ -120,6 +120,10 @@ export function openLocalSession(
         );
     },
     isBatch: () => runner.settings.get("execution.runtime-mode")?.toLowerCase() === "batch",
+    keyedTopics: () =>
+      [...runner.session.state.catalogs.topics.found]
+        .filter(([, { description }]) => description?.definition?.writer === "sql")
+        .map(([name]) => name.replace(/\$(records|rows)$/, "")),
     takeDropped: () =>
       engine.jobs
         .all()

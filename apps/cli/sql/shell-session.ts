@@ -67,6 +67,8 @@ export interface ShellSession {
   isBatch?(): boolean;
   /** Returns the rows that the jobs in this process have dropped, and the values that they have changed, since the last call. */
   takeDropped(): readonly ShownDrop[];
+  /** The topics of SQL's keyed tables that the session has read. Missing: the session warns of their jobs itself. */
+  keyedTopics?(): readonly string[];
   /** How many jobs that write into tables run in this process, and would end with it. */
   writingJobCount(): number;
   close(): Promise<void>;

@@ -20,6 +20,8 @@ import type { Field, SqlType } from "../types/type.ts";
 /** How many levels of nested objects and arrays are searched for the types of columns. */
 const depthMax = 10;
 const digitsMax = 38;
+/** How many strings of a field are remembered to find two for the same number. */
+const fractionsMax = 1000;
 
 /** A number that a DOUBLE may not hold exactly. */
 const plainLongNumber = /^-?(?=[\d.]{16})(0|[1-9]\d*)(\.\d+)?$/;
@@ -170,9 +172,10 @@ export interface NumberColumn {
 class NumbersInStrings {
   readonly #shape = new Shape();
   #isPlain = true;
-  /** The numbers of digits after the point. */
-  readonly #scales = new Set<number>();
-  #hasTrailingZero = false;
+  /** The strings with a fraction, by their text without trailing zeros. */
+  readonly #fractions = new Map<string, string>();
+  /** Versions such as 1.1 and 1.10 are different strings, and would be the same number. */
+  #isAmbiguous = false;
   /** How many more values look like numbers than do not. */
   #majority = 0;
   /** The length that all values have, if they consist of digits. False: they differ. */
@@ -194,19 +197,17 @@ class NumbersInStrings {
     this.#isPlain = plain !== null;
     if (plain === null) return;
     this.#shape.add(numberOf(text), 0, 0, 0);
-    const fraction = plain[2];
-    if (fraction === undefined) return;
-    this.#scales.add(fraction.length);
-    this.#hasTrailingZero ||= fraction.length > 1 && fraction.endsWith("0");
+    if (plain[2] === undefined || this.#fractions.size >= fractionsMax) return;
+    const number = text.replace(/0+$/, "");
+    this.#isAmbiguous ||= (this.#fractions.get(number) ?? text) !== text;
+    this.#fractions.set(number, text);
   }
 
   get column(): NumberColumn | null {
     if (this.#majority <= 0) return null;
     const type = this.#shape.type(false);
-    // Versions such as 1.1 and 1.10 are different strings, and would be the same number.
-    const isAmbiguous = this.#hasTrailingZero && this.#scales.size > 1;
     return {
-      type: this.#isPlain && !isAmbiguous && type !== stringType ? type : null,
+      type: this.#isPlain && !this.#isAmbiguous && type !== stringType ? type : null,
       sortsAsText: this.#length !== false,
     };
   }

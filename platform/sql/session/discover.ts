@@ -72,7 +72,7 @@ function deletionsHint(name: string, { description, hasTombstones, rows }: Table
 }
 
 const textNumbersHint = (column: string, topic: string): string =>
-  `The column ${column} of ${topic} is read as a STRING, so its values are not compared as numbers. TRY_CAST(${quotedName(column)} AS DOUBLE) converts those that are numbers.`;
+  `The column ${column} of ${topic} is read as a STRING, so its values are not compared as numbers. Write CAST(NULLIF(${quotedName(column)}, '') AS DOUBLE), which fails at a value that is not a number.`;
 
 /** The warnings for a statement that reads these tables, if it reads topics by their names. */
 export function topicHints(uses: readonly TableUse[], { state }: Session): string[] {

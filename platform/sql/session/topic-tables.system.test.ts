@@ -291,7 +291,7 @@ describe("numbers in strings", () => {
   const rows = [
     { id: "9", amount: "9.5", zip: "01067", local: "9,5", version: "1.1", least: "5" },
     { id: "10", amount: "100", zip: "10115", local: "100", version: "1.10", least: "5" },
-    { id: "11", amount: "-25", zip: "20095", local: "25", version: "1.9", least: "5" },
+    { id: "11", amount: "-25.00", zip: "20095", local: "25", version: "1.9", least: "5" },
   ];
   beforeAll(() =>
     fill(

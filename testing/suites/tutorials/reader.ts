@@ -168,7 +168,9 @@ export class Reader implements AsyncDisposable {
 
   #asOnPage(output: string): string {
     const shown = new Map([...this.#ports].map(([port, real]) => [`${real}`, `${port}`]));
+    // A reader waits until a broker has started, but the test lets the next command wait for it.
     return output
+      .replace(/^No broker listens on .*\n/, "")
       .replace(/(?<=127\.0\.0\.1:)\d+/g, (port) => shown.get(port) ?? port)
       .replace(/ +$/gm, "")
       .trimEnd();
