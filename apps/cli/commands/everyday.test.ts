@@ -93,7 +93,7 @@ describe("topic delete", () => {
     expect(refused).toMatchObject({ code: 1, error: expect.stringMatching(/Kafka Connect stores.*--yes/s) });
     expect([await exists("plain"), await exists("connect-configs")]).toEqual([true, true]);
     expect((await blum("topic delete plain connect-configs --yes")).code).toBe(0);
-    expect((await blum("topic delete connect-configs --if-exists")).code).toBe(0);
+    expect(await blum("topic delete connect-configs --if-exists")).toEqual({ code: 0, out: "", error: "" });
     expect(await exists("connect-configs")).toBe(false);
   });
 });

@@ -33,7 +33,9 @@ async function deleted(flags: DeleteFlags, other: object = { "slot.name": "own" 
 test("a deletion names what stays, and how to remove it", async () => {
   const { changes, text } = await deleted({});
   expect(changes).toEqual(["DELETE one"]);
-  expect(text).toMatch(/slot debezium stays.*SELECT 1;.*publication all stays.*DROP 2;.*until its disk is full/s);
+  expect(text).toMatch(
+    /^deleted one\n.*slot debezium stays.*SELECT 1;.*publication all stays.*DROP 2;.*until its disk is full/s,
+  );
 });
 
 test("--purge stops the connector first, and deletes it last", async () => {
@@ -48,4 +50,9 @@ test("nothing changes in a dry run, or if another connector has the slot", async
     text: expect.stringContaining("would remove"),
   });
   expect(await deleted({ purge: true }, {})).toEqual({ changes: [], text: expect.stringContaining("other has the") });
+});
+
+test("a dry run tells a program what would be removed and what would stay", async () => {
+  const { text } = await deleted({ purge: true, dryRun: true, json: true });
+  expect(JSON.parse(text)).toEqual({ done: false, removed: [left.traces[0]!.what, "its offsets"], stays: left.shared });
 });
