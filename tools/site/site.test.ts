@@ -60,7 +60,7 @@ test("the sidebar has every page, also one to which nothing links", () => {
     { text: "Files", link: "/sql/files" },
   ];
   expect(sidebarOf(collectPages(root, new Map()).pages)).toEqual([
-    { text: "Platform", items: [{ text: "Flink's SQL", link: "/sql/", collapsed: true, items }] },
+    { text: "Platform", items: [{ text: "SQL", link: "/sql/", collapsed: true, items }] },
     { text: "Other pages", items: [{ text: "New", link: "/new" }] },
   ]);
 });

@@ -1,6 +1,6 @@
 // Runs `blum start --brokers 3` with the bundled command: kills one node, stops all with one signal, and checks that no process is left.
 
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -31,7 +31,7 @@ async function start() {
 
 /** Finds a node's processes by their command lines. */
 async function pidsOf(nodeId: number): Promise<number[]> {
-  const { readdirSync, readFileSync } = await import("node:fs");
+  const { readdirSync } = await import("node:fs");
   return readdirSync("/proc")
     .filter((name) => /^\d+$/.test(name))
     .map(Number)
@@ -85,5 +85,22 @@ test.skipIf(!isBuilt || process.platform !== "linux")(
     // Kill the supervisor, which is the process that has started the nodes. Without it, they must stop by themselves.
     supervisor!.signal("SIGKILL");
     for (const nodeId of [1, 2, 3]) await until(async () => (await pidsOf(nodeId)).length === 0, patiently);
+  },
+);
+
+test.skipIf(!isBuilt || process.platform !== "linux")(
+  "a broker that gets SIGTERM stays down, and the cluster still stops cleanly",
+  { timeout: 180_000 },
+  async () => {
+    const { ended, errors } = await start();
+    const pidFile = join(folder, "node-3", "pid");
+    const pid = Number(readFileSync(pidFile, "utf8"));
+    expect(await pidsOf(3)).toEqual([pid]);
+    process.kill(pid, "SIGTERM");
+    await until(() => errors.some((line) => line.startsWith("node-3 | was stopped, and stays down")), patiently);
+    expect(existsSync(pidFile)).toBe(false);
+    supervisor!.signal("SIGTERM");
+    expect(await ended).toBe(0);
+    expect(errors.filter((line) => /starts again|node-[12] \| was stopped/.test(line))).toEqual([]);
   },
 );

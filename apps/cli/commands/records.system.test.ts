@@ -146,7 +146,7 @@ describe("what is wrong is told", () => {
     [["consume", "nowhere", "-e"], 1, /no topic nowhere/],
     [["consume", "ends", "--from", "x"], 2, /--from x is not a position/],
     [["consume", "ends", "-p", "9"], 1, /no partition 9/],
-    [["consume", "ends", "-G", "g", "-e"], 2, /--exit cannot be combined with --group/],
+    [["consume", "ends", "-G", "g", "--until", "5"], 2, /--until 5 cannot be combined with --group/],
     [["consume", "ends", "-f", "%q"], 2, /%q does not exist/],
     [["consume", "ends", "-X", "fetch.min.byte=1"], 2, /did you mean fetch.min.bytes/],
     [["produce", "ends", "--acks", "7"], 2, /acks=7/],
