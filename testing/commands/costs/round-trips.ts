@@ -10,13 +10,18 @@ export interface PeerCount {
   readonly countMax: number;
 }
 
+const attemptsMax = 3;
+
 export const isAboveBound = ({ count, countMax }: PeerCount): boolean => count > countMax;
 
 export async function countAtBothSizes(work: CountedWork): Promise<PeerCount[]> {
   const found: PeerCount[] = [];
   for (const size of [work.size, 10 * work.size]) {
-    const counts = await work.count(size);
     const bounds = work.countsMax(size);
+    let counts = await work.count(size, 1);
+    // A busy machine can make requests that were sent side by side look sequential, but never the other way round.
+    for (let attempt = 2; attempt <= attemptsMax && (counts.roundTrips ?? 0) > (bounds.roundTrips ?? 0); attempt++)
+      counts = { ...counts, roundTrips: (await work.count(size, attempt)).roundTrips! };
     for (const name of ["roundTrips", "calls"] as const) {
       const count = counts[name];
       if (count === undefined) continue;

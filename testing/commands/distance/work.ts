@@ -20,7 +20,7 @@ export interface CountedWork {
   readonly size: number;
   countsMax(size: number): Counts;
   /** Throws if the work's result is wrong. */
-  count(size: number): Promise<Counts>;
+  count(size: number, attempt: number): Promise<Counts>;
 }
 
 /** `bench distance-NAME` runs it. */

@@ -7,7 +7,7 @@ const roundTripsMax = 20;
 const countedRoundTripMs = 50;
 
 /** The commands share one cluster for each size, because filling it takes longer than they do. */
-const runsBySize = new Map<number, Promise<RoundTrips>>();
+const runs = new Map<string, Promise<RoundTrips>>();
 
 function counted(name: string, items: string, command: keyof RoundTrips, roundTrips = roundTripsMax): CountedWork {
   return {
@@ -15,9 +15,10 @@ function counted(name: string, items: string, command: keyof RoundTrips, roundTr
     items,
     size: 30,
     countsMax: () => ({ roundTrips }),
-    async count(size) {
-      if (!runsBySize.has(size)) runsBySize.set(size, runCommands(size, countedRoundTripMs));
-      return { roundTrips: (await runsBySize.get(size)!)[command] };
+    async count(size, attempt) {
+      const key = `${size} ${attempt}`;
+      if (!runs.has(key)) runs.set(key, runCommands(size, countedRoundTripMs));
+      return { roundTrips: (await runs.get(key)!)[command] };
     },
   };
 }
