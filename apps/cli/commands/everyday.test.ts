@@ -37,6 +37,16 @@ describe("produce", () => {
   });
 
   test.each([
+    ["points", " --no-decimal-comma", "a;v\nx;1.234\n", '{"a":"x","v":1.234}\n'],
+    ["proven", "", "a;v\nx;0.5\ny;1.234\n", '{"a":"x","v":0.5}\n{"a":"y","v":1.234}\n'],
+    ["english", "", "a,v\nx,1.234\n", '{"a":"x","v":1.234}\n'],
+  ])("reads 1.234 as a fraction if it can be nothing else: %s", async (topic, option, input, stored) => {
+    await blum(`produce ${topic} --input csv --numbers v${option}`, input);
+    expect((await blum(`consume ${topic} --exit`)).out).toBe(stored);
+  });
+
+  test.each([
+    ["--input csv --numbers v", "a;v\nx;12\ny;1.234\n", 1, "the cell 1.234 of the column v may mean 1234"],
     ["--input csv --numbers v", "a;v\nx;9,5\n", 1, "add --decimal-comma"],
     ["--input csv --numbers v --decimal-comma", "a;v\nx;9.5\n", 1, "9.5 of the column v is not a number"],
     ["--input csv --numbers zip", table, 1, "the cell 01067 of the column zip is not a number"],

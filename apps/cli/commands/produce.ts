@@ -65,6 +65,7 @@ export function createProduceCommand(io: CliIo): Command {
     .option("--key-column <name>", "for csv: the column that holds the keys")
     .option("--numbers <columns>", "for csv: the columns to store as JSON numbers, separated by commas")
     .option("--decimal-comma", "for --numbers: they are written like 1.234,5")
+    .option("--no-decimal-comma", "for --numbers: 1.234 is a fraction, although semicolons separate the cells")
     .option("--separator <text>", "for csv: the delimiter between cells (default: detected from the first lines)")
     .option("--totals <stop|keep|skip>", "for csv: what to do with rows that contain totals", "stop")
     .option("-k, --key <text>", "the key of records without one")

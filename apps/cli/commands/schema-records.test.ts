@@ -162,6 +162,12 @@ test("the cells of a table get the types of the topic's schema", async () => {
   expect((await blum("id,note,total\n1,a,n/a\n", ...importing)).error).toContain('"n/a" is not a decimal');
 });
 
+test("--numbers reads a table's numbers for the topic's schema too", async () => {
+  const importing = ["produce", "german", "--input", "csv", "--schema", orderFile, "--numbers", "id,total"];
+  await output('id;note;total\n9007199254740993;"a "":1,}";1,50\n', ...importing, "--decimal-comma");
+  expect(await output("", "consume", "german", "-e")).toBe('{"id":9007199254740993,"note":"a \\":1,}","total":1.50}\n');
+});
+
 test.each([
   ["row.proto", 'syntax = "proto3"; message Row { int32 a = 1; bool b = 2; string c = 3; }', '""'],
   [

@@ -14,7 +14,10 @@ export interface CsvOptions {
   readonly fixedKey?: string | undefined;
   /** The columns whose cells become JSON numbers. An empty cell becomes null. */
   readonly numbers?: readonly string[];
-  /** Whether these columns have a comma before the fraction, and may have points between thousands. */
+  /**
+   * Whether these columns have a comma before the fraction, and may have points between thousands. Undefined: the user
+   * has not said so.
+   */
   readonly hasDecimalComma?: boolean | undefined;
   /** At the end of the table, this gets the other columns that have only numbers, except for that of the keys. */
   readonly textNumbers?: Set<string> | undefined;
@@ -36,6 +39,7 @@ const titleRowsMax = 20;
 const totalWord = /^(?:(?:grand|sub)[ -]?)?totals?\b|^(?:sum|summe|gesamt|insgesamt|somme|suma|totale)\b/i;
 const plainNumber = /^-?(0|[1-9]\d*)(\.\d+)?([eE][+-]?\d+)?$/;
 const numberWithComma = /^-?(\d+|[1-9]\d{0,2}(\.\d{3})+)(,\d+)?$/;
+const thousandsOrFraction = /^-?[1-9]\d{0,2}\.\d{3}$/;
 const separatorStep = "correct the line, or name the delimiter of the cells with --separator";
 
 export async function* csvRecords(rows: AsyncIterable<CsvRow>, options: CsvOptions): AsyncGenerator<CsvRecord> {
@@ -77,11 +81,14 @@ class Table {
   readonly #isNumber: readonly boolean[];
   /** For each column, whether all its cells that are not empty were numbers. Undefined: it has had none. */
   readonly #hasOnlyNumbers: (boolean | undefined)[] = [];
+  /** Whether 1.234 may be an integer. Spreadsheets separate cells by semicolons where the comma begins a fraction. */
+  #isPointUnclear: boolean;
 
-  constructor({ cells, line }: CsvRow, options: CsvOptions) {
+  constructor({ cells, line, separator }: CsvRow, options: CsvOptions) {
     const { fixedKey, keyColumn, numbers = [] } = options;
     this.#options = options;
     this.headerLine = line;
+    this.#isPointUnclear = separator.trim() === ";" && options.hasDecimalComma === undefined;
     this.#names = cells.map((cell) => cell.trim());
     const twice = this.#names.find((name, at) => name !== "" && this.#names.indexOf(name) !== at);
     if (twice !== undefined) this.#refuse(line, `two columns are named ${twice}`, "rename one of them");
@@ -127,6 +134,7 @@ class Table {
     }
     const text = cell.trim();
     if (text === "") return "null";
+    if (this.#isPointUnclear && text.includes(".")) this.#requireFraction(text, at, line);
     const { hasDecimalComma = false } = this.#options;
     const number = hasDecimalComma ? withDecimalPoint(text) : text;
     // The digits stay as they are, because a JavaScript number would round long ones.
@@ -134,6 +142,16 @@ class Table {
     const form = hasDecimalComma ? "-1.234,5" : "-1234.5, or add --decimal-comma for -1.234,5";
     const nextStep = `write it without leading zeros like ${form}; or omit the column from --numbers`;
     return this.#refuse(line, `the cell ${cell} of the column ${this.#names[at]} is not a number`, nextStep);
+  }
+
+  #requireFraction(cell: string, at: number, line: number): void {
+    if (thousandsOrFraction.test(cell))
+      this.#refuse(
+        line,
+        `the cell ${cell} of the column ${this.#names[at]} may mean ${cell.replace(".", "")}`,
+        "add --decimal-comma if its point separates thousands, or --no-decimal-comma if it begins a fraction",
+      );
+    this.#isPointUnclear = false;
   }
 
   #leaveOut(cells: readonly string[], line: number): void {

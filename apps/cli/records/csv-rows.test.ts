@@ -17,12 +17,12 @@ test.each([
   ['"a\rb",c', ",", ["a\rb", "c"]],
   ["", ",", []],
 ])("%j with the separator %j", async (text, separator, cells) => {
-  expect(await rowsOf(text, separator)).toEqual([{ cells, line: 1 }]);
+  expect(await rowsOf(text, separator)).toEqual([{ cells, line: 1, separator: separator || ";" }]);
 });
 
 test("a quoted cell may have 1,000 line breaks", async () => {
   const cell = "a\n".repeat(1000);
-  expect(await rowsOf(`"${cell}"\nb`)).toEqual([
+  expect(await rowsOf(`"${cell}"\nb`)).toMatchObject([
     { cells: [cell], line: 1 },
     { cells: ["b"], line: 1002 },
   ]);

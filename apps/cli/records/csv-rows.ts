@@ -8,6 +8,7 @@ export interface CsvRow {
   readonly cells: readonly string[];
   /** The number of the row's first line in the file, starting at 1. */
   readonly line: number;
+  readonly separator: string;
 }
 
 interface CsvSource {
@@ -41,7 +42,7 @@ export async function* csvRows(lines: AsyncIterable<Buffer>, source: CsvSource):
     if (cells === null && line - from >= rowLinesMax) throw quotesFailure(source, from);
     if (cells === null) return null;
     text = "";
-    return { cells, line: from };
+    return { cells, line: from, separator: separator! };
   };
   function* flushed(): Generator<CsvRow> {
     separator ??= separatorOf(waiting, source);

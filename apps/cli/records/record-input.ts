@@ -72,8 +72,11 @@ export async function openInput(io: CliIo, options: InputOptions): Promise<Async
   if (flags.encoding === binary && (form === "json" || form === "csv"))
     throw usage(`--encoding binary cannot be combined with --input ${form}`, textStep);
   refuseOtherOptions(form, flags);
-  if (flags.decimalComma === true && flags.numbers === undefined)
-    throw usage("--decimal-comma needs --numbers", "name the columns, as in --numbers amount");
+  if (flags.decimalComma !== undefined && flags.numbers === undefined)
+    throw usage(
+      `--${flags.decimalComma ? "" : "no-"}decimal-comma needs --numbers`,
+      "name the columns, as in --numbers amount",
+    );
   // Check all file names before the first record is sent, so that the user can correct the command and repeat it.
   for (const file of files) if (file !== "-") await requireFile(file);
   const read = (name: string): AsyncGenerator<RecordRead> => {

@@ -1,4 +1,4 @@
-// Gives the cells of a table's row, which are all strings, the types of a schema's fields.
+// Gives the cells of a table's row the types of a schema's fields.
 import { AvroSchema } from "../avro/schema.ts";
 import type { AvroType } from "../avro/types.ts";
 import { ProtobufSchema } from "../protobuf/schema.ts";
@@ -15,19 +15,23 @@ interface Shape {
   readonly properties?: Readonly<Record<string, Shape>>;
 }
 
+const jsonString = String.raw`"[^"\\]*(?:\\.[^"\\]*)*"`;
+/** JSON.parse would round the numbers among the cells. */
+const member = new RegExp(`(${jsonString}):(${jsonString}|[^,}]*)`, "g");
+
 /** TYPE_BOOL of descriptor.proto. */
 const protobufBool = 8;
 
 /**
- * Returns a function that converts a JSON object of strings. `text` is the schema's own. A cell that does not look like
- * its field's type stays a string, for the encoder to refuse.
+ * Returns a function that converts the strings of a flat JSON object without blanks. `text` is the schema's own. A cell
+ * that does not look like its field's type stays a string, for the encoder to refuse.
  */
 export function rowTyper(schema: Schema, text: string, message?: string): (row: string) => string {
   const columns = columnsOf(schema, text, message);
-  return (row) => {
-    const cells = Object.entries(JSON.parse(row) as Record<string, string>);
-    return `{${cells.map(([name, cell]) => `${JSON.stringify(name)}:${cellJson(cell, columns.get(name))}`).join(",")}}`;
-  };
+  return (row) =>
+    row.replace(member, (whole, name: string, cell: string) =>
+      cell.startsWith('"') ? `${name}:${cellJson(JSON.parse(cell), columns.get(JSON.parse(name)))}` : whole,
+    );
 }
 
 function cellJson(cell: string, types: readonly string[] = []): string {
