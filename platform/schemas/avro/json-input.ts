@@ -103,7 +103,9 @@ class JsonInput {
     const hasSize = type.kind !== "fixed" || bytes.length === size;
     if (logical?.name === "decimal" && /^-?\d+(\.\d+)?$/.test(json)) {
       const digitCount = String(unscaledOf(bytes)).replace("-", "").length;
-      if (!hasSize || digitCount > logical.precision)
+      // The bytes of fewer than one value in a million spell a number of this length with a point.
+      const isSpelledOut = json.length >= 4 && json.includes(".");
+      if (!hasSize || digitCount > logical.precision || isSpelledOut)
         this.#refuse(`is the string ${shown(json)}, which stands for a decimal's bytes; send a number without quotes`);
     }
     return hasSize ? bytes : (logical?.name === "uuid" && toStored(logical, json, size)) || this.#misfit(type, json);

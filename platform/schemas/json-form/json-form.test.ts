@@ -51,6 +51,7 @@ test.each([
   ["float", "1e39", "beyond the range of a float"],
   [price, "1.234", "not a decimal of 4 digits, 2 of them after the point"],
   [price, '"12.34"', "send a number without quotes"],
+  [{ ...price, precision: 18 }, '"9.50"', "send a number without quotes"],
 ])("%j refuses %s", (type, json, reason) => expect(() => stored(type, json)).toThrow(reason));
 
 test("nested unions of similar records are not tried in every combination", () => {
