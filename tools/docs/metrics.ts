@@ -10,12 +10,21 @@ interface Metric {
 
 const made = /\.(counter|gauge|histogram|observedCounter)\(\s*"([a-z][a-z0-9_]*)",\s*"((?:[^"\\]|\\.)*)"/g;
 
+/** A connector's task reports its gauges as objects, whose description is a constant of the same file. */
+const reported = /\bname: "(blumfeld_[a-z0-9_]+)", help(?:: (\w+))?,/g;
+
 function metricsIn(text: string): Metric[] {
-  return [...text.matchAll(made)].map(([, kind, name, help]) => ({
+  const registered = [...text.matchAll(made)].map(([, kind, name, help]) => ({
     name: name!,
     kind: kind === "observedCounter" ? "counter" : kind!,
     help: help!,
   }));
+  const gauges = [...text.matchAll(reported)].map(([, name, constant = "help"]) => {
+    const help = new RegExp(`const ${constant} =\\s*"([^"]*)"`).exec(text)?.[1];
+    if (help === undefined) throw new Error(`the description of the metric ${name} is not a constant string`);
+    return { name: name!, kind: "gauge", help };
+  });
+  return [...registered, ...gauges];
 }
 
 export function metricsDocument(root: string): string {

@@ -36,8 +36,8 @@ const guides: Readonly<Record<string, string>> = {
   faker: "faker.md",
 };
 
-/** Leaving this setting out means something else than each of its values: see docs/sql/change-topics.md. */
-const withoutDefault = ["table.exec.source.cdc-events-duplicate"];
+/** Leaving these out means something else than each of their values: see change-topics.md and jobs.md in docs/sql. */
+const withoutDefault = ["table.exec.source.cdc-events-duplicate", "scan.watermark.idle-advance"];
 
 export async function sqlOptionsDocument(): Promise<string> {
   const lines = sqlTableLines();

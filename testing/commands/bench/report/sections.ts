@@ -169,7 +169,7 @@ may grow to 1 GB, or to 2 GB for queries that keep all bids. Blumfeld also
 in their state until the input ends. The third figure shows how the CPU time for a row has grown from a tenth of the
 rows, which for most queries still fit into memory. A pause is a time in which the process responds to nothing. Larger
 sizes were not tested. Much of the SQL jobs' CPU time here is Node 24's garbage collection, which
-[another option avoids](../sql/jobs.md#state-larger-than-memory).
+[another option avoids](sql.md#state-in-memory).
 
 One job uses one machine's disk, and a takeover reads its whole state. [Move a job to Flink](../sql/flink-cluster.md) if its
 state outgrows that disk, if its takeover would take longer than you can wait, or if its input arrives faster than
