@@ -38,6 +38,25 @@ test("no single write waits for the merge of large entries", () => {
   expect([...store.range()].length).toBe(2500);
 });
 
+test("a restore spreads its merges over its writes, and they keep up", () => {
+  const disk = new CountingDisk();
+  const store = openDiskStore(directory, { disk, memtableBytes: 1024 * 1024 });
+  const entryCount = 1000;
+  const entryBytes = 106;
+  let most = 0;
+  for (let piece = 0; piece < 500; piece++) {
+    const before = disk.written;
+    const keys = Array.from({ length: entryCount }, (_, at) => keyOf(piece * entryCount + at));
+    store.restore(
+      keys.map((key) => ({ key, value: Buffer.alloc(entryBytes - key.length) })),
+      offsetAt(piece),
+    );
+    most = Math.max(most, disk.written - before);
+  }
+  expect(most / (entryCount * entryBytes)).toBeLessThan(40);
+  expect(namesOn(disk).filter((name) => name.startsWith("run-")).length).toBeLessThan(36);
+});
+
 test("a store that is opened often keeps few logs", async () => {
   const disk = new MemoryDisk();
   for (let round = 1; round <= 50; round++) {

@@ -138,7 +138,7 @@ export class Layers {
    */
   work(isRestoring: boolean): void {
     const turns = this.#turns;
-    turns.begin(this.runs.hasTooMany);
+    turns.begin(this.runs.hasTooMany(isRestoring));
     this.table.sortAhead();
     if (this.#full !== null) this.#stepTable(turns.tableSteps);
     this.runs.stepMerge(turns.mergeSteps, this.#full?.number ?? null, isRestoring);

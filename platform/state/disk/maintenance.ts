@@ -16,8 +16,8 @@ const mergedRunCount = 4;
  * merged fewer times. Reads are slower with many runs, but nothing reads the store yet.
  */
 const restoredRunCount = 24;
-/** If one level has this many runs (files of sorted entries), the store does more merge steps at a time, because each run makes reads slower. */
-const hurryingRunCount = 3 * mergedRunCount;
+/** If one level has this many times the runs that are merged into one, the store merges faster, because each run makes reads slower. */
+const hurryingFactor = 3;
 /** The store writes and merges files in small steps. A step ends after this many entries, or after `stepBytes` if the entries are large. */
 const stepEntries = 512;
 export const stepBytes = 256 * 1024;
@@ -123,7 +123,7 @@ function* write(
  * run.
  */
 export function runsToMerge(runs: readonly Run[], isRestoring: boolean): readonly Run[] | null {
-  const countMin = isRestoring ? restoredRunCount : mergedRunCount;
+  const countMin = runCountOf(isRestoring);
   for (const { facts } of runs) {
     const same = runs.filter((run) => run.facts.level === facts.level);
     if (same.length >= countMin) return same;
@@ -131,8 +131,12 @@ export function runsToMerge(runs: readonly Run[], isRestoring: boolean): readonl
   return null;
 }
 
-export const hasTooManyRuns = (runs: readonly Run[]): boolean =>
-  runs.some(({ facts }) => runs.filter((run) => run.facts.level === facts.level).length >= hurryingRunCount);
+export function hasTooManyRuns(runs: readonly Run[], isRestoring: boolean): boolean {
+  const countMax = hurryingFactor * runCountOf(isRestoring);
+  return runs.some(({ facts }) => runs.filter((run) => run.facts.level === facts.level).length >= countMax);
+}
+
+const runCountOf = (isRestoring: boolean): number => (isRestoring ? restoredRunCount : mergedRunCount);
 
 /** Does up to `countMax` steps of the work. Returns its result, or undefined if there are more steps to do. */
 export function lastOf<Result>(work: Generator<void, Result>, countMax: number): Result | undefined {

@@ -35,8 +35,8 @@ export class StoredRuns {
   }
 
   /** Whether there are so many runs (files of sorted entries) that merging has to hurry. Each run makes reads slower. */
-  get hasTooMany(): boolean {
-    return hasTooManyRuns(this.list);
+  hasTooMany(isRestoring: boolean): boolean {
+    return hasTooManyRuns(this.list, isRestoring);
   }
 
   /** Opens the files of sorted entries (runs) that the manifest lists. If one cannot be opened, `list` has those that were opened before it. */
