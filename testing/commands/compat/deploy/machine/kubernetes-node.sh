@@ -157,5 +157,8 @@ start kubelet $config --config=kubelet.yaml --root-dir=$folder/kubelet --node-ip
 start kube-proxy $config --oom-score-adj=0 --conntrack-max-per-core=0 --conntrack-tcp-timeout-established=0 \
   --conntrack-tcp-timeout-close-wait=0
 start coredns -conf Corefile
+# The balancer avoids volumes that are nearly full, so they must not share the host's disk.
+mkdir disks
+mount -t tmpfs -o size=4g,mode=755 tmpfs disks
 { print_volumes; print_policy; } | kubectl create --validate=false -f - > /dev/null
 timeout 300 sh -c 'until kubectl wait --for=condition=Ready node/machine > /dev/null 2>&1; do sleep 1; done'
