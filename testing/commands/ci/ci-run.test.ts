@@ -68,6 +68,13 @@ test("nothing runs beside a check that must be alone", async () => {
   expect(starts).toBe("a@0 b@10 c@20");
 });
 
+test("a check that waits for the machine with Docker leaves the cores to others, and begins a whole list", async () => {
+  const onMachine = { needsDockerMachine: true };
+  const checks = [check("c", 30), check("a", 10, onMachine), check("b", 10, onMachine)];
+  const { starts } = await simulate(longestFirst(checks, timesOf(checks)) as Timed[]);
+  expect(starts).toBe("a@0 c@0 b@10");
+});
+
 test("files of system tests wait for the installation, share processes, and are remembered one by one", async () => {
   const files = [..."abc"].map((name) => check(name, 80, { stage: "system" }));
   const { recorded, report, starts } = await simulate([...files, check("d", 10)]);

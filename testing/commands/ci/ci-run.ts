@@ -59,9 +59,10 @@ export class CiRun {
 
   #nextJob(running: readonly Check[]): Job {
     const isInstalling = running.includes(installation);
-    const waiting = this.open.filter(
-      (check) => !running.includes(check) && !(isInstalling && waitsForInstallation(check)),
-    );
+    const isMachineBusy = running.some(({ needsDockerMachine }) => needsDockerMachine);
+    const isBlocked = (check: Check): boolean =>
+      (isInstalling && waitsForInstallation(check)) || (isMachineBusy && check.needsDockerMachine === true);
+    const waiting = this.open.filter((check) => !running.includes(check) && !isBlocked(check));
     const leftSeconds = (this.#limitSeconds - this.#host.elapsedSeconds()) / this.#slowdown();
     const fits = (job: Job) => job[0]!.isInEveryRun === true || reservedSecondsOf(job, this.#times) <= leftSeconds;
     return nextJob(waiting, this.#times, fits);

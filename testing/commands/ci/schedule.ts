@@ -70,12 +70,14 @@ export function canStart(job: Job, running: readonly Job[], times: Times, coreCo
 
 /**
  * The order in which a whole list ends soonest. The cores drain before a check that runs alone, so these come early,
- * and the short jobs come last. Short files of system tests stay beside their neighbours, which load the same modules.
+ * and the short jobs come last. The checks that take turns on one machine are like one long job. Short files of system
+ * tests stay beside their neighbours, which load the same modules.
  */
 export function longestFirst(checks: readonly Check[], times: Times): Check[] {
   const rankOf = (check: Check): number => {
     if (check.isInEveryRun === true) return Number.MAX_SAFE_INTEGER;
     if (check.isAlone === true) return Number.MAX_SAFE_INTEGER - 1;
+    if (check.needsDockerMachine === true) return Number.MAX_SAFE_INTEGER - 2;
     return Math.max(sumOf([check], times), check.stage === "system" ? systemJobSecondsMax : 0);
   };
   return checks.toSorted((one, other) => rankOf(other) - rankOf(one));

@@ -88,6 +88,11 @@ const releaseSlices = new Set([
   ...["sql-queries", "streams-topologies"],
 ]);
 
+const dockerMachineSlices = new Set([
+  ...["deploy-chart", "deploy-kubernetes", "deploy-alerts"],
+  ...["image", "deploy-docker", "deploy-systemd", "deploy-compose", "deploy-testcontainers"],
+]);
+
 export const slices: readonly Check[] = longRuns.flatMap(({ full, slice = full, ...run }) => {
   const own: readonly Slice[] = [[run.name, slice], ...(furtherSlices[run.name] ?? [])];
   return own.map(([name, command = compat(name)]) => ({
@@ -96,5 +101,6 @@ export const slices: readonly Check[] = longRuns.flatMap(({ full, slice = full, 
     name,
     command,
     isForRelease: run.isForRelease === true || releaseSlices.has(name),
+    needsDockerMachine: dockerMachineSlices.has(name),
   }));
 });

@@ -14,6 +14,8 @@ export interface Check {
   readonly sources?: readonly string[];
   /** Whether it needs the whole machine or fixed ports, so that no other check may run beside it. */
   readonly isAlone?: boolean;
+  /** Whether it runs on the machine with Docker, Kubernetes and systemd, which serves one check at a time. */
+  readonly needsDockerMachine?: boolean;
   /** Whether a run with a time limit has it in any case. */
   readonly isInEveryRun?: boolean;
   /** Whether it belongs to the release's list instead of the list of behaviour. */
