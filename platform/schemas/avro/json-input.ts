@@ -9,9 +9,12 @@ import { unknownField } from "./encode.ts";
 import { isJsonArray, isJsonObject, type Json, type JsonObject, parseJson, writeJson } from "./json.ts";
 import { isStackOverflow } from "./limits.ts";
 import type { DecimalType } from "./logical-types.ts";
-import { toStored, unscaledOf } from "./logical-values.ts";
+import { fromStored, toStored, unscaledOf } from "./logical-values.ts";
 import { type AvroType, branchName, type RecordType, type UnionType } from "./types.ts";
 import { unionForm } from "./value-forms.ts";
+
+/** Such as 12.50, 1,234.5 or 1.0E7. */
+const numberInText = /^[-+]?\d+([.,]\d+){0,20}(E[-+]?\d+)?$/i;
 
 /** `text`: what `json` was parsed from. A decimal takes its digits from there, because a double has only about 15. */
 export function valueFromJson(type: AvroType, json: Json, text = ""): unknown {
@@ -101,12 +104,14 @@ class JsonInput {
       this.#refuse("has a character above U+00FF, but each character stands for a byte");
     const bytes = Buffer.from(json, "latin1");
     const hasSize = type.kind !== "fixed" || bytes.length === size;
-    if (logical?.name === "decimal" && /^-?\d+(\.\d+)?$/.test(json)) {
-      const digitCount = String(unscaledOf(bytes)).replace("-", "").length;
-      // The bytes of fewer than one value in a million spell a number of this length with a point.
-      const isSpelledOut = json.length >= 4 && json.includes(".");
-      if (!hasSize || digitCount > logical.precision || isSpelledOut)
-        this.#refuse(`is the string ${shown(json)}, which stands for a decimal's bytes; send a number without quotes`);
+    if (logical?.name === "decimal" && numberInText.test(json)) {
+      const isValid = hasSize && String(unscaledOf(bytes)).replace("-", "").length <= logical.precision;
+      // The bytes of about one value in a million spell a number of this length with a point or a comma.
+      const isSpelledOut = json.length >= 4 && /[.,]/.test(json);
+      if (!isValid || isSpelledOut) {
+        const meaning = isValid ? `the bytes of the decimal ${fromStored(logical, bytes)}` : "a decimal's bytes";
+        this.#refuse(`is the string ${shown(json)}, which stands for ${meaning}; send a number without quotes`);
+      }
     }
     return hasSize ? bytes : (logical?.name === "uuid" && toStored(logical, json, size)) || this.#misfit(type, json);
   }

@@ -52,6 +52,10 @@ test.each([
   [price, "1.234", "not a decimal of 4 digits, 2 of them after the point"],
   [price, '"12.34"', "send a number without quotes"],
   [{ ...price, precision: 18 }, '"9.50"', "send a number without quotes"],
+  [{ ...price, precision: 18 }, '"9.30"', "the bytes of the decimal 9593290.72;"],
+  [{ ...price, precision: 18 }, '"12,34"', "send a number without quotes"],
+  [{ ...price, precision: 18 }, '"1,234.5"', "send a number without quotes"],
+  [{ ...price, precision: 18 }, '"+1.0E7"', "send a number without quotes"],
 ])("%j refuses %s", (type, json, reason) => expect(() => stored(type, json)).toThrow(reason));
 
 test("nested unions of similar records are not tried in every combination", () => {
