@@ -13,10 +13,11 @@ import { RunWriter } from "./run-writer.ts";
 const mergedRunCount = 4;
 /**
  * While a store is being restored, this many runs (files of sorted entries) of one level are merged into one, instead of `mergedRunCount`. Each entry is then
- * merged fewer times. Reads are slower with many runs, but nothing reads the store yet.
+ * merged fewer times. Reads are slower with many runs, but nothing reads a store during its restore.
+ * Evicted state is written in this way too, and accepts the slower reads.
  */
 const restoredRunCount = 24;
-/** If one level has this many times the runs that are merged into one, the store merges faster, because each run makes reads slower. */
+/** Each run makes reads slower. So the store merges faster once a level has enough runs for this many merges. */
 const hurryingFactor = 3;
 /** The store writes and merges files in small steps. A step ends after this many entries, or after `stepBytes` if the entries are large. */
 const stepEntries = 512;
