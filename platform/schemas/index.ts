@@ -1,7 +1,7 @@
 export * from "./avro/index.ts";
 export * from "./formats/index.ts";
 export { jsonFormOf } from "./json-form/json-form.ts";
-export { rowTyper } from "./json-form/table-rows.ts";
+export { numberColumns, rowTyper } from "./json-form/table-rows.ts";
 export * from "./json-schema/index.ts";
 export * from "./protobuf/index.ts";
 export * from "./rewriting/index.ts";

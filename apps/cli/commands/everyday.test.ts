@@ -49,6 +49,8 @@ describe("produce", () => {
     ["--input csv --numbers v", "a;v\nx;12\ny;1.234\n", 1, "the cell 1.234 of the column v may mean 1234"],
     ["--input csv --numbers v", "a;v\nx;9,5\n", 1, "add --decimal-comma"],
     ["--input csv --numbers v --decimal-comma", "a;v\nx;9.5\n", 1, "9.5 of the column v is not a number"],
+    ["--input csv --decimal-comma", "a;v\nx;9,5\n", 2, "--decimal-comma needs --numbers, or a schema"],
+    ["--no-decimal-comma", "x\n", 2, "--no-decimal-comma does not apply to --input lines"],
     ["--input csv --numbers zip", table, 1, "the cell 01067 of the column zip is not a number"],
     ["--input csv --numbers price", table, 1, "no column is named price"],
     ["--input csv --key id", table, 0, "--key-column id takes the keys"],

@@ -11,7 +11,7 @@ import { produceAll } from "@blumfeld/terminal/records/produce-all";
 import { Command } from "commander";
 import { type PropertyFlags, propertiesOf, wholeNumberOption } from "../records/client-options.ts";
 import { type InputFlags, openInput } from "../records/record-input.ts";
-import { type SchemaInputFlags, withSchemas } from "../records/schema-input.ts";
+import { type NumberColumns, type SchemaInputFlags, withSchemas } from "../records/schema-input.ts";
 import { withRegistryAddress } from "../schema/registry-flags.ts";
 
 interface ProduceFlags extends PropertyFlags, InputFlags, Omit<SchemaInputFlags, "input"> {
@@ -64,8 +64,8 @@ export function createProduceCommand(io: CliIo): Command {
     .option("-K, --key-delimiter <text>", "the delimiter between key and value")
     .option("--key-column <name>", "for csv: the column that holds the keys")
     .option("--numbers <columns>", "for csv: the columns to store as JSON numbers, separated by commas")
-    .option("--decimal-comma", "for --numbers: they are written like 1.234,5")
-    .option("--no-decimal-comma", "for --numbers: 1.234 is a fraction, although semicolons separate the cells")
+    .option("--decimal-comma", "for csv: numbers are written like 1.234,5")
+    .option("--no-decimal-comma", "for csv: 1.234 is a fraction, although semicolons separate the cells")
     .option("--separator <text>", "for csv: the delimiter between cells (default: detected from the first lines)")
     .option("--totals <stop|keep|skip>", "for csv: what to do with rows that contain totals", "stop")
     .option("-k, --key <text>", "the key of records without one")
@@ -99,9 +99,16 @@ async function produce(io: CliIo, topic: string, files: readonly string[], flags
   if (flags.compression !== undefined) properties["compression.type"] = flags.compression;
   if (flags.acks !== undefined) properties.acks = flags.acks;
   const textNumbers = new Set<string>();
-  const input = await openInput(io, { topic, files, flags, textNumbers, complete: completer(flags) });
+  const schemaNumbers: NumberColumns = new Map();
+  const input = await openInput(io, { topic, files, flags, textNumbers, schemaNumbers, complete: completer(flags) });
   if (flags.deliverAt !== undefined || flags.deliverIn !== undefined) await requireDelays(io, topic, flags);
-  const records = await withSchemas(io, topic, flags, input);
+  const records = await withSchemas(io, topic, flags, input, schemaNumbers);
+  if (flags.decimalComma !== undefined && flags.numbers === undefined && schemaNumbers.size === 0)
+    throw new CliFailure(
+      `--${flags.decimalComma ? "" : "no-"}decimal-comma needs --numbers, or a schema with numeric fields`,
+      "name the columns, as in --numbers amount",
+      exitCode.usage,
+    );
   await produceAll(io, properties, records, flags.json === true);
   // A schema has converted the cells to its own types.
   if (records !== input || textNumbers.size === 0) return;

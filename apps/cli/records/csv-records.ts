@@ -3,6 +3,7 @@
 // table, such as titles and totals, never become records silently.
 
 import { InputFailure, type InputPlace } from "@blumfeld/terminal/records/input-failure";
+import { NumberFormat, plainNumber } from "./csv-numbers.ts";
 import type { CsvRow } from "./csv-rows.ts";
 
 export const totalsChoices = ["stop", "keep", "skip"] as const;
@@ -14,8 +15,10 @@ export interface CsvOptions {
   readonly fixedKey?: string | undefined;
   /** The columns whose cells become JSON numbers. An empty cell becomes null. */
   readonly numbers?: readonly string[];
+  /** The columns that the topic's schema converts to numbers. */
+  readonly schemaNumbers?: ReadonlyMap<string, "integer" | "number"> | undefined;
   /**
-   * Whether these columns have a comma before the fraction, and may have points between thousands. Undefined: the user
+   * Whether the numbers have a comma before the fraction, and may have points between thousands. Undefined: the user
    * has not said so.
    */
   readonly hasDecimalComma?: boolean | undefined;
@@ -37,9 +40,9 @@ export interface CsvRecord {
 /** How many lines before the header may be titles. */
 const titleRowsMax = 20;
 const totalWord = /^(?:(?:grand|sub)[ -]?)?totals?\b|^(?:sum|summe|gesamt|insgesamt|somme|suma|totale)\b/i;
-const plainNumber = /^-?(0|[1-9]\d*)(\.\d+)?([eE][+-]?\d+)?$/;
-const numberWithComma = /^-?(\d+|[1-9]\d{0,2}(\.\d{3})+)(,\d+)?$/;
-const thousandsOrFraction = /^-?[1-9]\d{0,2}\.\d{3}$/;
+const formatStep =
+  "add --decimal-comma if its point separates thousands, or --no-decimal-comma if it begins a fraction";
+const commaStep = "add --decimal-comma if it begins a fraction, or remove it if it separates thousands";
 const separatorStep = "correct the line, or name the delimiter of the cells with --separator";
 
 export async function* csvRecords(rows: AsyncIterable<CsvRow>, options: CsvOptions): AsyncGenerator<CsvRecord> {
@@ -81,14 +84,14 @@ class Table {
   readonly #isNumber: readonly boolean[];
   /** For each column, whether all its cells that are not empty were numbers. Undefined: it has had none. */
   readonly #hasOnlyNumbers: (boolean | undefined)[] = [];
-  /** Whether 1.234 may be an integer. Spreadsheets separate cells by semicolons where the comma begins a fraction. */
-  #isPointUnclear: boolean;
+  readonly #format: NumberFormat;
+  #hasWarned = false;
 
   constructor({ cells, line, separator }: CsvRow, options: CsvOptions) {
     const { fixedKey, keyColumn, numbers = [] } = options;
     this.#options = options;
     this.headerLine = line;
-    this.#isPointUnclear = separator.trim() === ";" && options.hasDecimalComma === undefined;
+    this.#format = new NumberFormat(separator, options.hasDecimalComma);
     this.#names = cells.map((cell) => cell.trim());
     const twice = this.#names.find((name, at) => name !== "" && this.#names.indexOf(name) !== at);
     if (twice !== undefined) this.#refuse(line, `two columns are named ${twice}`, "rename one of them");
@@ -128,30 +131,39 @@ class Table {
   }
 
   #jsonOf(cell: string, at: number, line: number): string {
-    if (!this.#isNumber[at]) {
-      if (cell !== "" && this.#hasOnlyNumbers[at] !== false) this.#hasOnlyNumbers[at] = plainNumber.test(cell);
-      return JSON.stringify(cell);
-    }
-    const text = cell.trim();
-    if (text === "") return "null";
-    if (this.#isPointUnclear && text.includes(".")) this.#requireFraction(text, at, line);
-    const { hasDecimalComma = false } = this.#options;
-    const number = hasDecimalComma ? withDecimalPoint(text) : text;
-    // The digits stay as they are, because a JavaScript number would round long ones.
-    if (plainNumber.test(number)) return number;
-    const form = hasDecimalComma ? "-1.234,5" : "-1234.5, or add --decimal-comma for -1.234,5";
-    const nextStep = `write it without leading zeros like ${form}; or omit the column from --numbers`;
-    return this.#refuse(line, `the cell ${cell} of the column ${this.#names[at]} is not a number`, nextStep);
+    const name = this.#names[at]!;
+    if (this.#isNumber[at]) return this.#numberOf(cell.trim(), name, line);
+    if (this.#options.schemaNumbers?.has(name) === true) return JSON.stringify(this.#forSchema(cell, name, line));
+    if (cell !== "" && this.#hasOnlyNumbers[at] !== false) this.#hasOnlyNumbers[at] = plainNumber.test(cell);
+    return JSON.stringify(cell);
   }
 
-  #requireFraction(cell: string, at: number, line: number): void {
-    if (thousandsOrFraction.test(cell))
-      this.#refuse(
-        line,
-        `the cell ${cell} of the column ${this.#names[at]} may mean ${cell.replace(".", "")}`,
-        "add --decimal-comma if its point separates thousands, or --no-decimal-comma if it begins a fraction",
-      );
-    this.#isPointUnclear = false;
+  #numberOf(cell: string, column: string, line: number): string {
+    if (cell === "") return "null";
+    if (this.#format.isAmbiguous(cell)) this.#refuse(line, ambiguityOf(cell, column), formatStep);
+    const number = this.#format.read(cell);
+    if (number !== null) return number;
+    const form = this.#format.hasDecimalComma ? "-1.234,5" : "-1234.5, or add --decimal-comma for -1.234,5";
+    const nextStep = `write it without leading zeros like ${form}; or omit the column from --numbers`;
+    return this.#refuse(line, `the cell ${cell} of the column ${column} is not a number`, nextStep);
+  }
+
+  /** A cell that is not a number stays as it is, because the field may also take a date, or a number with leading zeros. */
+  #forSchema(cell: string, column: string, line: number): string {
+    const text = cell.trim();
+    if (this.#format.isAmbiguous(text)) {
+      const problem = ambiguityOf(text, column);
+      if (this.#options.schemaNumbers?.get(column) === "integer") this.#refuse(line, problem, formatStep);
+      // Earlier releases read a fraction here, which is right for many files. So their imports must still succeed.
+      if (!this.#hasWarned) this.#options.note(`line ${line}: ${problem}, but is read as a fraction; ${formatStep}`);
+      this.#hasWarned = true;
+    }
+    const number = this.#format.read(text);
+    if (number === null && !this.#format.hasDecimalComma && /^-?\d[\d.]*,\d+$/.test(text))
+      this.#refuse(line, `the cell ${text} of the column ${column} has a comma`, commaStep);
+    if (number === null && this.#format.hasDecimalComma && /^-?\d+\.\d+$/.test(text))
+      this.#refuse(line, `the cell ${text} of the column ${column} has a decimal point`, "omit --decimal-comma");
+    return number ?? cell;
   }
 
   #leaveOut(cells: readonly string[], line: number): void {
@@ -172,6 +184,5 @@ function isTotal(cells: readonly string[]): boolean {
   return totalWord.test(first) && cells.some((cell) => cell.trim() === "");
 }
 
-/** Turns 1.234,5 into 1234.5. Returns an empty string for anything else, such as 1.5. */
-const withDecimalPoint = (text: string): string =>
-  numberWithComma.test(text) ? text.replaceAll(".", "").replace(",", ".") : "";
+const ambiguityOf = (cell: string, column: string): string =>
+  `the cell ${cell} of the column ${column} may mean ${cell.replace(".", "")}`;

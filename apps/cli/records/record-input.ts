@@ -12,7 +12,7 @@ import { InputFailure } from "@blumfeld/terminal/records/input-failure";
 import type { RecordRead } from "@blumfeld/terminal/records/produce-all";
 import { inputOf } from "@blumfeld/terminal/records/streams";
 import { binary, readPieces, type TextOptions, Utf8Input } from "@blumfeld/terminal/records/text-input";
-import { csvRecords, totalsChoices } from "./csv-records.ts";
+import { type CsvOptions, csvRecords, totalsChoices } from "./csv-records.ts";
 import { csvRows } from "./csv-rows.ts";
 import { readJsonLine } from "./message-json.ts";
 import type { InputRecord } from "./schema-input.ts";
@@ -42,6 +42,8 @@ export interface InputOptions {
   readonly flags: InputFlags;
   /** Gets the columns of a table that have only numbers, and were stored as strings. */
   readonly textNumbers?: Set<string>;
+  /** The columns of a table that the topic's schema converts to numbers. They are read with the first record. */
+  readonly schemaNumbers?: CsvOptions["schemaNumbers"];
   /** Adds to a record the values that options such as `--header` and `--partition` set for all records. */
   readonly complete: (record: ProducerRecord) => ProducerRecord;
 }
@@ -72,11 +74,6 @@ export async function openInput(io: CliIo, options: InputOptions): Promise<Async
   if (flags.encoding === binary && (form === "json" || form === "csv"))
     throw usage(`--encoding binary cannot be combined with --input ${form}`, textStep);
   refuseOtherOptions(form, flags);
-  if (flags.decimalComma !== undefined && flags.numbers === undefined)
-    throw usage(
-      `--${flags.decimalComma ? "" : "no-"}decimal-comma needs --numbers`,
-      "name the columns, as in --numbers amount",
-    );
   // Check all file names before the first record is sent, so that the user can correct the command and repeat it.
   for (const file of files) if (file !== "-") await requireFile(file);
   const read = (name: string): AsyncGenerator<RecordRead> => {
@@ -94,6 +91,7 @@ function refuseOtherOptions(form: InputForm, flags: InputFlags): void {
   const options: readonly (readonly [name: string, isGiven: boolean, forms: readonly InputForm[]])[] = [
     ["--key-column", flags.keyColumn !== undefined, ["csv"]],
     ["--numbers", flags.numbers !== undefined, ["csv"]],
+    [flags.decimalComma ? "--decimal-comma" : "--no-decimal-comma", flags.decimalComma !== undefined, ["csv"]],
     ["--separator", flags.separator !== undefined, ["csv"]],
     ["--totals", flags.totals !== "stop", ["csv"]],
     ["--key-delimiter", flags.keyDelimiter !== undefined, ["lines"]],
@@ -181,7 +179,8 @@ async function* json({ bytes, complete, file, flags, topic }: Source): AsyncGene
   }
 }
 
-async function* csv({ bytes, complete, file, flags, io, textNumbers, topic }: Source): AsyncGenerator<RecordRead> {
+async function* csv(source: Source): AsyncGenerator<RecordRead> {
+  const { bytes, complete, file, flags, io, schemaNumbers, textNumbers, topic } = source;
   const pieces = readPieces(bytes, textOptions(file, flags));
   const separator = flags.separator === undefined ? undefined : readEscapes(flags.separator);
   const note = (text: string): void => io.error(`${plainText(file === undefined ? text : `${file}, ${text}`)}\n`);
@@ -193,6 +192,7 @@ async function* csv({ bytes, complete, file, flags, io, textNumbers, topic }: So
     fixedKey,
     keyColumn,
     numbers,
+    schemaNumbers,
     hasDecimalComma,
     textNumbers,
     totals: flags.totals as "stop",

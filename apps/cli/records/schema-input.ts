@@ -21,6 +21,8 @@ export interface SchemaInputFlags extends SchemaFlags {
 /** A record of the input. `json` is there for `--input json`. */
 export type InputRecord = RecordRead & { readonly json?: JsonLine };
 
+export type NumberColumns = Map<string, "integer" | "number">;
+
 type Part = "key" | "value";
 
 interface Writer {
@@ -29,13 +31,17 @@ interface Writer {
   /** Whether an option has named the schema. */
   readonly isChosen: boolean;
   readonly write: (text: string) => Buffer;
+  /** For the rows of a table, the columns that become numbers. */
+  readonly numbers?: NumberColumns;
 }
 
+/** `schemaNumbers` gets the columns of a table that the schema converts to numbers, before the first record is read. */
 export async function withSchemas(
   io: CliIo,
   topic: string,
   flags: SchemaInputFlags,
   records: AsyncIterable<InputRecord>,
+  schemaNumbers: NumberColumns = new Map(),
 ): Promise<AsyncIterable<RecordRead>> {
   const isChosen = [flags.schema, flags.keySchema, flags.messageType].some((given) => given !== undefined);
   if (flags.raw === true && isChosen)
@@ -48,6 +54,7 @@ export async function withSchemas(
   ]);
   const writers = found.filter((writer) => writer !== null);
   if (writers.length === 0) return records;
+  for (const [column, kind] of found[1]?.numbers ?? []) schemaNumbers.set(column, kind);
   if (io.isTerminal) for (const { name, part } of writers) io.error(`Encoding each ${part} with ${name}\n`);
   return (async function* () {
     for await (const read of records) {
@@ -93,9 +100,10 @@ async function writerOf(
   const name = stored.version === undefined ? subject : `${subject} v${stored.version}`;
   const writer = { part, name, isChosen: given !== undefined, write };
   if (!isTable) return writer;
-  const { rowTyper } = await import("@blumfeld/schemas");
-  const typed = rowTyper(await parseSchema(client, stored), stored.text, message);
-  return { ...writer, write: (row) => write(typed(row)) };
+  const { numberColumns, rowTyper } = await import("@blumfeld/schemas");
+  const schema = await parseSchema(client, stored);
+  const typed = rowTyper(schema, stored.text, message);
+  return { ...writer, write: (row) => write(typed(row)), numbers: numberColumns(schema, stored.text, message) };
 }
 
 async function newestOrNull({ client, isGuessed }: FoundRegistry, subject: string): Promise<RegisteredSchema | null> {

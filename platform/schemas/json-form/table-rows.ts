@@ -19,8 +19,10 @@ const jsonString = String.raw`"[^"\\]*(?:\\.[^"\\]*)*"`;
 /** JSON.parse would round the numbers among the cells. */
 const member = new RegExp(`(${jsonString}):(${jsonString}|[^,}]*)`, "g");
 
-/** TYPE_BOOL of descriptor.proto. */
+/** The field types of descriptor.proto. */
 const protobufBool = 8;
+const protobufFractions = [1, 2];
+const protobufIntegers = [3, 4, 5, 6, 7, 13, 15, 16, 17, 18];
 
 /**
  * Returns a function that converts the strings of a flat JSON object without blanks. `text` is the schema's own. A cell
@@ -32,6 +34,32 @@ export function rowTyper(schema: Schema, text: string, message?: string): (row: 
     row.replace(member, (whole, name: string, cell: string) =>
       cell.startsWith('"') ? `${name}:${cellJson(JSON.parse(cell), columns.get(JSON.parse(name)))}` : whole,
     );
+}
+
+/** The columns whose cells become numbers, and whether their fields take only integers. */
+export function numberColumns(schema: Schema, text: string, message?: string): Map<string, "integer" | "number"> {
+  const columns =
+    schema instanceof ProtobufSchema ? protobufNumbers(schema, message) : columnsOf(schema, text, message);
+  const numbers = new Map<string, "integer" | "number">();
+  for (const [name, types] of columns) {
+    if (types.includes("string")) continue;
+    if (types.includes("number")) numbers.set(name, "number");
+    else if (types.includes("integer")) numbers.set(name, "integer");
+  }
+  return numbers;
+}
+
+function protobufNumbers(schema: ProtobufSchema, message: string | undefined): Columns {
+  const columns = new Map<string, readonly string[]>();
+  for (const { jsonName, name, scalar = 0 } of schema.messageType(message).fields) {
+    const types = protobufFractions.includes(scalar)
+      ? ["number"]
+      : protobufIntegers.includes(scalar)
+        ? ["integer"]
+        : [];
+    columns.set(name, types).set(jsonName, types);
+  }
+  return columns;
 }
 
 function cellJson(cell: string, types: readonly string[] = []): string {
@@ -64,7 +92,8 @@ function columnsOf(schema: Schema, text: string, message: string | undefined): C
 function avroTypes(type: AvroType): readonly string[] {
   if (type.kind === "union") return type.branches.flatMap(avroTypes);
   if (type.logical?.name === "decimal") return ["number", "decimal"];
-  return ["int", "long", "float", "double"].includes(type.kind) ? ["number"] : [type.kind];
+  if (type.kind === "int" || type.kind === "long") return ["integer"];
+  return type.kind === "float" || type.kind === "double" ? ["number"] : [type.kind];
 }
 
 function jsonTypes(shape: Shape): readonly string[] {
