@@ -5,6 +5,7 @@ import { projectDir } from "../compat/runner/cache.ts";
 import { mustRun, run } from "../compat/runner/process.ts";
 
 const recentSeconds = 4 * 3600;
+const skipsFile = "testing/skips.txt";
 
 export async function git(...args: string[]): Promise<string> {
   return (await mustRun("git", args, { cwd: projectDir })).trim();
@@ -67,5 +68,8 @@ export async function isStillAt(commit: string): Promise<boolean> {
 /** The files in which the last commit differs from another, or null if this clone does not have that one. */
 export async function filesChangedSince(commit: string): Promise<string[] | null> {
   if (!(await succeeds("cat-file", "-e", `${commit}^{commit}`))) return null;
-  return linesOf(await git("diff", "--name-only", "--no-renames", commit, "HEAD"));
+  const files = linesOf(await git("diff", "--name-only", "--no-renames", commit, "HEAD"));
+  // Every test depends on the list of skips, but a further line there cannot fail a test that has passed.
+  const hasOnlyNewSkips = /^\d+\t0\t/.test(await git("diff", "--numstat", commit, "HEAD", "--", skipsFile));
+  return hasOnlyNewSkips ? files.filter((file) => file !== skipsFile) : files;
 }
