@@ -16,8 +16,6 @@ import { lineLogger } from "../../support/line-logger.ts";
 import { letTimePass } from "../../support/real-time.ts";
 import { isKafka, isOlderKafka, type Subject, startMsMax, startSubject } from "./subject.ts";
 
-const test = anyTest.skipIf(isOlderKafka);
-
 let broker: Subject;
 let admin: Admin;
 let producer: Producer;
@@ -52,6 +50,8 @@ describe.each([
   ["Consumer", Consumer, { orderBy: "none" }],
   ["ShareConsumer", ShareConsumer, {}],
 ] as const)("%s", (_, Kind, unordered) => {
+  const test = anyTest.skipIf(isOlderKafka && Kind === ShareConsumer);
+
   async function queueOf(...values: string[]) {
     const topic = `cases-${topicCount++}`;
     const deadLetter = `${topic}.dead`;
