@@ -147,6 +147,8 @@ boot() {
     ip -n laptop link set lo up
     systemd-run -q -u names dnsmasq -k --no-resolv --address=/#/ --bind-interfaces --listen-address=192.0.2.1
     systemctl start docker'
+  # Docker keeps the containers of a run that was interrupted.
+  inside sh -ec 'docker ps -aq | xargs -r docker rm -fv; docker volume prune -af; docker network prune -f' > /dev/null
 }
 
 as_first_process() {
