@@ -1,8 +1,10 @@
 // Tells a copy of a data directory from one that was moved.
+
 import { cpSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { CliIo } from "@blumfeld/terminal/io";
+import { isWine } from "@blumfeld/testing/support/wine.ts";
 import { expect, onTestFinished, test } from "vitest";
 import type { Surroundings } from "../services/surroundings.ts";
 import { originalOf, rehearseIfCopied } from "./copied-folder.ts";
@@ -24,10 +26,11 @@ test("a copy names its original, as long as that has the same cluster", () => {
   expect(originalOf(second, "id")).toBeNull();
 });
 
-test("a folder that was moved is no copy, also with a link at its former path", () => {
+test("a folder that was moved is no copy, also with a link at its former path", ({ skip }) => {
   const { first, second } = started();
   renameSync(first, second);
   expect(originalOf(second, "id")).toBeNull();
+  skip(isWine);
   symlinkSync(second, first, "junction");
   expect(originalOf(second, "id")).toBeNull();
 });
