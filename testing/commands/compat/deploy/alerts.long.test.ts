@@ -93,12 +93,18 @@ async function publish(): Promise<void> {
   await once(socket.resume(), "close");
 }
 
+/** Gives a folder a file system of its own, so that it does not matter how full the host's disk is. */
+async function withOwnDisk(folder: string, size: string): Promise<string> {
+  await mustOnMachine("mount", "-t", "tmpfs", "-o", `size=${size},uid=10001,mode=755`, "tmpfs", folder);
+  return folder;
+}
+
 beforeAll(async () => {
-  await mustOnMachine("mount", "-t", "tmpfs", "-o", "size=64m,uid=10001,mode=755", "tmpfs", smallDisk);
+  await withOwnDisk(smallDisk, "64m");
   const described = Object.entries(composeServices("compose.cluster.yaml"));
   for (const [name, { environment = {} }] of described.filter(([each]) => each.startsWith("kafka-"))) {
     const second: Record<string, string> = name === "kafka-3" ? { KAFKA_LOG_DIRS: "/var/lib/blumfeld/data,/mnt" } : {};
-    const volumes = { "/var/lib/blumfeld": volumeWith(), "/mnt": smallDisk, "/srv": bucket };
+    const volumes = { "/var/lib/blumfeld": await withOwnDisk(volumeWith(), "4g"), "/mnt": smallDisk, "/srv": bucket };
     containers[name] = new Container({ name, environment: { ...environment, ...second, ...withBucket }, volumes });
   }
   for (const node of Object.values(containers)) await node.healthy(["curl", "-sSf", `${node.spec.name}:9400/health`]);
