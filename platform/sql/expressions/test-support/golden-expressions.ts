@@ -218,7 +218,8 @@ function valueDifference(answer: Answer, { rows, steps, texts, types }: Found): 
   if (!isWrong && (isDeepStrictEqual(texts, expectedTexts) || isDeepStrictEqual(asFlink, expectedTexts))) return null;
   const text = isWrong ? valuesText : `is printed as ${JSON.stringify(texts)}, not ${JSON.stringify(expectedTexts)}`;
   if (answer.types !== undefined || texts.length !== expectedTexts.length) return { text };
-  const differing = [...found.keys()].filter((row) => areWrong[row] || texts[row] !== expectedTexts[row]);
+  const isPrintedAlike = (row: number): boolean => [texts[row], asFlink[row]].includes(expectedTexts[row]);
+  const differing = [...found.keys()].filter((row) => areWrong[row] || !isPrintedAlike(row));
   return {
     text,
     rows: differing.map((row) => ({

@@ -36,6 +36,17 @@ test.each<[string, readonly [string, string], Pair, Pair]>([
   expect(differenceCount(expr, types, ...withoutCause)).toBe(1);
 });
 
+test("the years after 9999 and before 0 may be printed otherwise in one column, but no other year", () => {
+  const expr = "TIMESTAMPADD(YEAR, x, DATE '2000-01-01')";
+  const values = ["+10000-01-01", "-0002-01-01", "2020-01-01"];
+  const countWith = (last: string) => {
+    const results = [{ expr, type: "DATE", values, text: ["0000-01-01", "000.-01-01", last] }];
+    return differencesIn({ id: "", columns: [["x", "INT"]], rows: [[8000], [-2002], [20]], results }, isAllowed)!
+      .length;
+  };
+  expect([countWith("2020-01-01"), countWith("2021-01-01")]).toEqual([0, 1]);
+});
+
 test("only a variance of -1 stands for null", () => {
   const query = "SELECT MIN(a) AS least, VAR_SAMP(a) AS spread FROM t GROUP BY b";
   const schema = [

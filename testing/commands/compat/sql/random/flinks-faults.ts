@@ -48,6 +48,8 @@ const crashes: readonly (readonly [text: RegExp, message: RegExp])[] = [
   [/OVERLAY\(/, /^StringIndexOutOfBoundsException: begin -2147\d{6},/],
   // TRY_CAST of NaN or Infinity to DECIMAL fails instead of giving NULL.
   [/TRY_CAST\(.* AS DECIMAL/, /^NumberFormatException: Character [NI] is neither a decimal digit/],
+  // Flink has no code for the difference between a TIMESTAMP_LTZ and a TIMESTAMP.
+  [/TIMESTAMPDIFF\(/, /^CodeGenException: TIMESTAMP_LTZ only supports diff between the same type/],
   // No crash, but a gap: in batch mode, Flink has no DISTINCT aggregates for GROUP BY TUMBLE(…), HOP(…) and SESSION(…).
   [/DISTINCT.* GROUP BY .*(TUMBLE|HOP|SESSION)\(/, /^TableException: DISTINCT aggregates are currently not supported/],
   // Another gap: in batch mode, Flink has no GROUP BY SESSION(…).
