@@ -184,11 +184,19 @@ final class ClusterToolsMain {
         return Files.write(copy, Arrays.copyOf(bytes, last));
     }
 
+    /** The shell waits until its loader has read the file, but not until it has been given the image. So it may still list the empty one. */
+    private static Tools.Output list(Path snapshot, String folder) throws Exception {
+        for (int attempt = 1; ; attempt++) {
+            Tools.Output output = Tools.run("org.apache.kafka.shell.MetadataShell", "--snapshot", snapshot.toString(), "ls", folder);
+            if (attempt == 5 || !output.out().isBlank()) return output;
+        }
+    }
+
     private void shell() throws Exception {
         Path file = withoutFooter();
         try {
-            Tools.run("org.apache.kafka.shell.MetadataShell", "--snapshot", file.toString(), "ls", "/image/topics/byName").ok().has(TOPIC);
-            Tools.run("org.apache.kafka.shell.MetadataShell", "--snapshot", file.toString(), "ls", "/image/cluster/brokers").ok().has("1").has("3");
+            list(file, "/image/topics/byName").ok().has(TOPIC);
+            list(file, "/image/cluster/brokers").ok().has("1").has("3");
         } finally {
             Files.delete(file);
         }
