@@ -20,6 +20,18 @@ afterAll(async () => {
   await bucket[Symbol.asyncDispose]();
 }, 60_000);
 
+/** Says why a broker has replicated directly. */
+const bucketWarnings = (): string =>
+  cluster.brokers
+    .flatMap(
+      (broker) =>
+        broker
+          .log()
+          .match(/^.*\bbucket\b.*$/gm)
+          ?.slice(-5) ?? [],
+    )
+    .join("\n");
+
 async function tool(line: string): Promise<string> {
   const { classPath, clientLogArguments } = await fetchKafkaJars();
   const words = `org.apache.kafka.tools.${line}`.split(" ");
@@ -35,7 +47,7 @@ test("TransactionalMessageCopier copies each record once, although it aborts", {
   await tool(
     `TransactionalMessageCopier --broker-list ${bootstrapServers} --input-topic in --input-partition 0 --output-topic out --transactional-id copier --consumer-group copier --enable-random-aborts`,
   );
-  expect(bucket.counts.GET).toBeGreaterThan(reads + 20);
+  const copierReads = bucket.counts.GET - reads;
   await producer.send({ topic: "out", value: "end" });
   await using consumer = new Consumer({ bootstrapServers, isolationLevel: "read_committed" });
   await consumer.assignTopics(["out"], "beginning");
@@ -45,6 +57,7 @@ test("TransactionalMessageCopier copies each record once, although it aborts", {
     copied.push(message.valueText()!);
   }
   expect(copied).toEqual(values);
+  expect(copierReads, bucketWarnings()).toBeGreaterThan(20);
 });
 
 test("LogCompactionTester finds the last value of each key", { timeout: 300_000 }, async () => {
@@ -61,5 +74,5 @@ test("LogCompactionTester finds the last value of each key", { timeout: 300_000 
   ]);
   expect(output).toMatch(/ 0 mismatches/);
   expect(output).toMatch(/\([1-9]\d[.,]\d% reduction/);
-  expect(bucket.counts.GET).toBeGreaterThan(reads + 10);
+  expect(bucket.counts.GET, bucketWarnings()).toBeGreaterThan(reads + 10);
 });
