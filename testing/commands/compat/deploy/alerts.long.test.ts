@@ -238,14 +238,13 @@ test("a listener whose certificate expires in a week", async () => {
 });
 
 test("a disk that returns wrong bytes, with and without a second replica", async () => {
-  const data = join(containers["kafka-1"]!.spec.volumes!["/var/lib/blumfeld"]!, "data");
   for (const [topic, replicas] of Object.entries({ mirrored: "1:2", lonely: "1" })) {
     await shell(`kafka-topics --bootstrap-server kafka-1:19092 --create --topic ${topic} --replica-assignment ${replicas}
       for word in first second; do echo $word | blum produce ${topic}; done`);
-    const path = join(data, `${topic}-0`, "00000000000000000000.log");
-    const bytes = readFileSync(path);
-    bytes.write("F", bytes.indexOf("first"));
-    writeFileSync(path, bytes, { flag: "r+" });
+    // The broker's disk is mounted only inside the machine, so its container changes the byte.
+    await containers["kafka-1"]!.shell(`cd /var/lib/blumfeld/data/${topic}-0
+      position=$(grep -oba first 00000000000000000000.log | cut -d: -f1)
+      printf F | dd of=00000000000000000000.log bs=1 seek=$position conv=notrunc status=none`);
   }
   await shell("! blum cluster scrub mirrored lonely");
   for (const name of ["ReplicaRepaired", "ReplicaDamaged", "RecordsLost"]) await fires(name, 'instance="kafka-1:9400"');
