@@ -52,11 +52,9 @@ export function numberColumns(schema: Schema, text: string, message?: string): M
 function protobufNumbers(schema: ProtobufSchema, message: string | undefined): Columns {
   const columns = new Map<string, readonly string[]>();
   for (const { jsonName, name, scalar = 0 } of schema.messageType(message).fields) {
-    const types = protobufFractions.includes(scalar)
-      ? ["number"]
-      : protobufIntegers.includes(scalar)
-        ? ["integer"]
-        : [];
+    const types: string[] = [];
+    if (protobufFractions.includes(scalar)) types.push("number");
+    if (protobufIntegers.includes(scalar)) types.push("integer");
     columns.set(name, types).set(jsonName, types);
   }
   return columns;
