@@ -7,7 +7,6 @@ export { dateFormatter } from "./format-date.ts";
 export * from "./hash-order.ts";
 export * from "./iso-duration.ts";
 export * from "./iso-text.ts";
-export { dateOfDay } from "./julian-calendar.ts";
 export { LinearRegex, RegexProblem } from "./linear-regex.ts";
 export * from "./number-text.ts";
 export { dateParser } from "./parse-date.ts";

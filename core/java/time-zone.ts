@@ -43,12 +43,6 @@ export class TimeZone {
     return offsets[at]!;
   }
 
-  /** The offset that Java's old class TimeZone gives. That class knows nothing before 1900, and takes today's standard time for those years. */
-  oldOffsetAt(ms: number): number {
-    if (ms >= Date.UTC(1900, 0, 1)) return this.offsetAt(ms);
-    return Math.min(this.offsetAt(Date.UTC(2025, 0, 1)), this.offsetAt(Date.UTC(2025, 6, 1)));
-  }
-
   /** The zone's local date and time at a moment, as the milliseconds since 1970 that this date and time would have in UTC. */
   toLocal(ms: number): number {
     return ms + this.offsetAt(ms);

@@ -4,6 +4,7 @@
 import { flinkTestObjects, goldenObjects, missingGolden } from "@blumfeld/testing/golden";
 import { describe, expect, test } from "vitest";
 import { differencesIn, type ExpressionCase } from "./test-support/golden-expressions.ts";
+import { hasMisroundedTime } from "./test-support/misrounded-times.ts";
 
 /** Differences that are allowed, because Flink's answer is wrong or depends on the order of a hash table. */
 const faults: readonly RegExp[] = [
@@ -29,7 +30,7 @@ const faults: readonly RegExp[] = [
 ];
 
 function check(each: ExpressionCase): void {
-  const differences = differencesIn(each) ?? [];
+  const differences = differencesIn(each, ({ rows }) => rows?.every(hasMisroundedTime) ?? false) ?? [];
   expect(differences.filter((difference) => !faults.some((fault) => fault.test(difference)))).toEqual([]);
 }
 

@@ -47,11 +47,11 @@ export function timestampOf(ms: number, nanos: number, precision: number): Whole
     : BigInt(scaled) + BigInt(kept);
 }
 
-/** Cuts milliseconds to 0, 1 or 2 digits after the second. Like Flink, it rounds towards 1970. */
-function cutMs(ms: number, precision: number): number {
-  const step = 10 ** (3 - precision);
-  return ms - (ms % step) + 0;
-}
+/** Cuts milliseconds to 0, 1 or 2 digits after the second. It rounds down before 1970 too, where Flink rounds up. */
+const cutMs = (ms: number, precision: number): number => ms - floorRemainderWhole(ms, 10 ** (3 - precision));
+
+/** The day of a local time, as days since 1970-01-01. */
+export const dayOfMs = (ms: number): number => Math.floor(ms / dayMs);
 
 /** Converts the stored value of a timestamp from one precision to another. */
 export function withPrecision(value: Whole, from: number, to: number): Whole {

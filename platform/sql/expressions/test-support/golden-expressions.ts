@@ -1,7 +1,7 @@
 // For tests: computes the expressions that were recorded with Flink's answers, and describes where the answers here differ.
 
 import { isDeepStrictEqual } from "node:util";
-import { timeZone, utc } from "@blumfeld/core/java";
+import { type TimeZone, timeZone, utc } from "@blumfeld/core/java";
 import { SqlError } from "../../errors.ts";
 import { parseQuery } from "../../syntax/index.ts";
 import type { ExpressionNode, SelectNode } from "../../syntax/tree.ts";
@@ -93,6 +93,7 @@ interface Found {
   readonly texts: readonly string[];
   /** The calls that lead to the value for the input row with this index. */
   readonly steps: (row: number) => readonly Step[];
+  readonly zone: TimeZone;
 }
 
 /** An input row for which an expression has another value here than in Flink, or is printed otherwise. */
@@ -102,6 +103,8 @@ export interface DifferingRow {
   /** Whether the values are equal, and only their printed texts differ. */
   readonly isOnlyPrinted: boolean;
   readonly steps: readonly Step[];
+  /** The session's time zone. */
+  readonly zone: TimeZone;
 }
 
 export interface Difference {
@@ -142,9 +145,11 @@ export function differencesIn(
     const types = typed.map(({ type }) => type);
     const compiled = typed.map((expression) => compile(expression, context));
     const computed = rows.map((row) => compiled.map((compute) => compute(row)));
-    const print = printerOf(types[0]!, { zone: timeZone(zoneName) ?? utc, isResult: true });
+    const zone = timeZone(zoneName) ?? utc;
+    const print = printerOf(types[0]!, { zone, isResult: true });
     return {
       types,
+      zone,
       rows: computed.map((row) => row.map((value, index) => toPlainJson(value, types[index]!))),
       texts: computed.map(([value]) => (value === null ? printedNull : print(value!))),
       steps: (row) => stepsOf(written[0]!, rows[row]!, context),
@@ -196,7 +201,7 @@ function differenceIn(answer: Answer, compute: () => Found, isList: boolean): Di
   return valueDifference(answer, found);
 }
 
-function valueDifference(answer: Answer, { rows, steps, texts, types }: Found): Difference | null {
+function valueDifference(answer: Answer, { rows, steps, texts, types, zone }: Found): Difference | null {
   const typeTexts = types.map(typeText);
   const expectedTypes = answer.types ?? [answer.type!];
   if (!isDeepStrictEqual(typeTexts, expectedTypes))
@@ -227,6 +232,7 @@ function valueDifference(answer: Answer, { rows, steps, texts, types }: Found): 
       flinks: answer.values![row]!,
       isOnlyPrinted: !areWrong[row],
       steps: steps(row),
+      zone,
     })),
   };
 }

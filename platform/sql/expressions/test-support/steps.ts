@@ -1,7 +1,9 @@
 // For tests: computes every call inside an expression by itself, so that a difference from Flink can be traced to the call that causes it.
+import { dayMs } from "@blumfeld/core/java";
 import { SqlError } from "../../errors.ts";
-import type { SqlType } from "../../types/index.ts";
-import type { Row, Value } from "../../values/value.ts";
+import { isTimestamp, type SqlType } from "../../types/index.ts";
+import { msOf } from "../../values/calendar.ts";
+import type { Row, Value, Whole } from "../../values/value.ts";
 import { compile } from "../compile.ts";
 import type { RunContext, TypedExpression } from "../typed.ts";
 
@@ -13,6 +15,13 @@ export interface Step {
   /** Undefined: the call fails for this row. The whole expression may still have a value, for example if the call is in a branch of CASE that is not taken. */
   readonly value: Value | undefined;
   readonly args: readonly Step[];
+}
+
+/** The milliseconds since 1970 of a date or timestamp. NaN for NULL and for other types, so that every comparison with it is false. */
+export function msIn({ type, value }: Step): number {
+  if (value === null || value === undefined) return Number.NaN;
+  if (type.kind === "DATE") return (value as number) * dayMs;
+  return isTimestamp(type) && "precision" in type ? msOf(value as Whole, type.precision) : Number.NaN;
 }
 
 function attempt(expression: TypedExpression, row: Row, context: RunContext): Value | undefined {

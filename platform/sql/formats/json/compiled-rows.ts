@@ -43,8 +43,7 @@ function timestampForm(type: SqlType & { readonly precision: number }, { timesta
   if (precision > 6 || (endsWithZ && timestamps === "ISO-8601"))
     return fromText((text) => readTimestamp(text, type, timestamps));
   const separator = timestamps === "SQL" ? " " : "T";
-  // Below three digits, Flink rounds towards 1970, which is not the same as dropping digits.
-  return { type: { kind: "timestamp", separator, endsWithZ, precision, dropsDigits: precision >= 3 } };
+  return { type: { kind: "timestamp", separator, endsWithZ, precision, dropsDigits: true } };
 }
 
 /** `use` is undefined if nothing uses the value. `path` is its name with those of the rows around it. */

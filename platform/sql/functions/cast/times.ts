@@ -3,9 +3,10 @@
 import type { TimeZone } from "@blumfeld/core/java";
 import { dayMs } from "@blumfeld/core/java";
 import { isCharacter, type SqlType } from "../../types/index.ts";
-import { momentOf, msOf, timestampOf } from "../../values/calendar.ts";
+import { dayOfMs, momentOf, msOf, timestampOf } from "../../values/calendar.ts";
 import { parseDate, parseTime, parseTimestamp } from "../../values/date-time-text.ts";
 import type { Value, Whole } from "../../values/value.ts";
+import { floorRemainderWhole } from "../../values/whole.ts";
 import type { Caster } from "./caster.ts";
 
 export function timeCaster(from: SqlType, to: SqlType, zone: TimeZone): Caster | null {
@@ -33,9 +34,6 @@ export function timeCaster(from: SqlType, to: SqlType, zone: TimeZone): Caster |
   }
 }
 
-/** The day of a local time, as days since 1970-01-01. As in Flink, a time before 1970 counts as the next day, unless it is midnight. */
-const dayOfMs = (ms: number): number => Math.trunc(ms / dayMs) + 0;
-
 function dateCaster(from: SqlType, zone: TimeZone): Caster | null {
   if (isCharacter(from)) return (value) => parseDate(value as string) ?? undefined;
   switch (from.kind) {
@@ -44,7 +42,7 @@ function dateCaster(from: SqlType, zone: TimeZone): Caster | null {
     case "TIMESTAMP":
       return (value) => dayOfMs(msOf(value as Whole, from.precision));
     case "TIMESTAMP_LTZ":
-      return (value) => Math.floor(zone.toLocal(msOf(value as Whole, from.precision)) / dayMs);
+      return (value) => dayOfMs(zone.toLocal(msOf(value as Whole, from.precision)));
     default:
       return null;
   }
@@ -62,12 +60,9 @@ function clockCaster(from: SqlType, precision: number, zone: TimeZone): Caster |
     case "TIME":
       return (value) => cut(value as number);
     case "TIMESTAMP":
-      return (value) => cut(msOf(value as Whole, from.precision) % dayMs);
+      return (value) => cut(floorRemainderWhole(msOf(value as Whole, from.precision), dayMs));
     case "TIMESTAMP_LTZ":
-      return (value) => {
-        const local = zone.toLocal(msOf(value as Whole, from.precision));
-        return cut(local - Math.floor(local / dayMs) * dayMs);
-      };
+      return (value) => cut(floorRemainderWhole(zone.toLocal(msOf(value as Whole, from.precision)), dayMs));
     default:
       return null;
   }

@@ -1,6 +1,5 @@
-// Takes parts such as the year, week or hour from dates and times, and finds where such a unit begins. Some results before 1970 and before 1582 follow Flink's
-// way of computing, not the calendar.
-import { addMonths, dateOf, dateOfDay, dayMs, dayOf, hourMs, minuteMs, weekdayOf } from "@blumfeld/core/java";
+// Takes parts such as the year, week or hour from dates and times, and finds where such a unit begins.
+import { addMonths, dateOf, dayMs, dayOf, hourMs, minuteMs, weekdayOf } from "@blumfeld/core/java";
 
 /** The number of a weekday: Monday is 1 and Sunday 7. */
 const isoWeekday = (days: number): number => weekdayOf(days) || 7;
@@ -42,8 +41,7 @@ export const clockFields: Readonly<Record<string, readonly [size: number, within
 
 /** Rounds a day down to the first day of a unit such as a month, for FLOOR, or up with `isUp`, for CEIL. */
 export function edgeOfDay(unit: string, days: number, isUp: boolean): number {
-  // Here Flink reads days before 15 October 1582 in the Julian calendar, but writes the result in the Gregorian one.
-  const { day, month, year } = dateOfDay(days);
+  const { day, month, year } = dateOf(days);
   const step = isUp ? 1 : 0;
   const isFirst = month === 1 && day === 1;
   switch (unit) {
@@ -61,10 +59,10 @@ export function edgeOfDay(unit: string, days: number, isUp: boolean): number {
       return dayOf(year, month + (day > 1 ? step : 0), 1);
     case "WEEK": {
       const sinceSunday = weekdayOf(days);
-      return dayOf(year, month, day) - (isUp && sinceSunday > 0 ? sinceSunday - 7 : sinceSunday);
+      return days - (isUp && sinceSunday > 0 ? sinceSunday - 7 : sinceSunday);
     }
     default:
-      return dayOf(year, month, day) + step;
+      return days + step;
   }
 }
 

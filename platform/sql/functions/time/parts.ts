@@ -14,8 +14,9 @@ import {
   timestampType,
   withNullable,
 } from "../../types/index.ts";
-import { momentOf, msOf, timestampOf } from "../../values/calendar.ts";
+import { dayOfMs, momentOf, msOf, timestampOf } from "../../values/calendar.ts";
 import type { Value, Whole } from "../../values/value.ts";
+import { floorRemainderWhole } from "../../values/whole.ts";
 import { type Call, callOf, type FunctionDefinition, misfit } from "../base/definition.ts";
 import { type Implementation, strictly } from "../base/strict.ts";
 import { converted } from "../cast/convert.ts";
@@ -35,17 +36,17 @@ function unitOf({ at, name, words }: Call): string {
 }
 
 /**
- * Makes the function for EXTRACT of this unit. It takes a local time: milliseconds since 1970 and the nanoseconds after them. Like Flink, it rounds towards
- * 1970, so times before 1970 can have negative parts.
+ * Makes the function for EXTRACT of this unit. It takes a local time: milliseconds since 1970 and the nanoseconds after them. It rounds down, so a time
+ * before 1970 has the parts that the calendar and the clock show.
  */
 function partOf(unit: string): (ms: number, nanos: number) => number {
   const ofDate = dateFields[unit];
-  if (ofDate !== undefined) return (ms) => ofDate(Math.trunc(ms / dayMs));
+  if (ofDate !== undefined) return (ms) => ofDate(dayOfMs(ms));
   const clock = clockFields[unit];
-  if (clock !== undefined) return (ms) => Math.trunc((ms % clock[1]) / clock[0]) + 0;
-  if (unit === "EPOCH") return (ms) => Math.trunc(ms / 1000) + 0;
-  if (unit === "MICROSECOND") return (ms, nanos) => (ms % 1000) * 1000 + Math.floor(nanos / 1000);
-  return (ms, nanos) => (ms % 1000) * 1_000_000 + nanos;
+  if (clock !== undefined) return (ms) => Math.floor(floorRemainderWhole(ms, clock[1]) / clock[0]);
+  if (unit === "EPOCH") return (ms) => Math.floor(ms / 1000);
+  if (unit === "MICROSECOND") return (ms, nanos) => floorRemainderWhole(ms, 1000) * 1000 + Math.floor(nanos / 1000);
+  return (ms, nanos) => floorRemainderWhole(ms, 1000) * 1_000_000 + nanos;
 }
 
 /**
@@ -115,7 +116,7 @@ const shortForm = (name: string, unit = name): FunctionDefinition => ({
 function edgeOfMs(unit: string, ms: number, isUp: boolean): number {
   const clock = unit === "DAY" ? dayMs : clockFields[unit]?.[0];
   if (clock !== undefined) return (isUp ? Math.ceil(ms / clock) : Math.floor(ms / clock)) * clock + 0;
-  return edgeOfDay(unit, Math.trunc(ms / dayMs), isUp) * dayMs;
+  return edgeOfDay(unit, dayOfMs(ms), isUp) * dayMs;
 }
 
 function edgeFinder(unit: string, isUp: boolean, type: SqlType, zone: TimeZone): Implementation {
@@ -125,10 +126,11 @@ function edgeFinder(unit: string, isUp: boolean, type: SqlType, zone: TimeZone):
   const hasZone = type.kind === "TIMESTAMP_LTZ" && unit !== "MINUTE" && unit !== "SECOND" && unit !== "MILLISECOND";
   return (value: Whole) => {
     const { ms, nanos } = momentOf(value, precision);
-    // Flink uses the time zone's offset at the given time for the rounded time too, even if daylight saving time begins or ends between the two.
-    const offset = hasZone ? zone.oldOffsetAt(ms) : 0;
+    const offset = hasZone ? zone.offsetAt(ms) : 0;
     const whole = unit === "MILLISECOND" && isUp && nanos > 0 ? ms + 1 : ms;
-    return timestampOf(edgeOfMs(unit, whole + offset, isUp) - offset, 0, precision);
+    const local = edgeOfMs(unit, whole + offset, isUp);
+    // A day or a longer unit may begin at another offset. An hour keeps its own, because it occurs twice when the clock is set back.
+    return timestampOf(hasZone && unit !== "HOUR" ? zone.fromLocal(local) : local - offset, 0, precision);
   };
 }
 
@@ -208,10 +210,7 @@ const difference = (size: number, isMonths: boolean): ScalarFunction => ({
     const [fromMs, toMs] = [from!, to!].map(msReader);
     if (isMonths)
       return strictly((a: Value, b: Value) => Math.trunc(monthsBetween(fromMs!(a), toMs!(b)) / size) + 0, args);
-    // Flink keeps only the lowest 32 bits of the result. For weeks, Flink first computes the difference in seconds, keeps the lowest 32 bits of that, and then
-    // converts it to weeks.
-    if (size === 7 * dayMs)
-      return strictly((a: Value, b: Value) => Math.trunc(low32((toMs!(b) - fromMs!(a)) / 1000) / 604_800) + 0, args);
+    // The result is an INT, which overflows like every other.
     return strictly((a: Value, b: Value) => low32((toMs!(b) - fromMs!(a)) / size), args);
   },
 });

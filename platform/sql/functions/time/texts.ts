@@ -244,7 +244,7 @@ export const timeTextFunctions: readonly FunctionDefinition[] = [
         const local = reader(pattern)(value);
         if (local === null) return int64Min;
         // The reader has already applied a time zone that the text names.
-        return Math.trunc((hasZone(pattern) ? local : zone.fromLocal(local, true)) / 1000) + 0;
+        return Math.floor((hasZone(pattern) ? local : zone.fromLocal(local, true)) / 1000);
       };
     },
   }),

@@ -4,13 +4,14 @@
 import { isDeepStrictEqual } from "node:util";
 import { dateOf, dayMs, utc } from "@blumfeld/core/java";
 import type { Difference, DifferingRow } from "@blumfeld/sql/expressions/test-support/golden-expressions.ts";
-import type { Step } from "@blumfeld/sql/expressions/test-support/steps.ts";
+import { hasMisroundedTime } from "@blumfeld/sql/expressions/test-support/misrounded-times.ts";
+import { msIn, type Step } from "@blumfeld/sql/expressions/test-support/steps.ts";
 import { casterOf } from "@blumfeld/sql/functions/cast/caster.ts";
 import type { ChangeItem, GoldenAnswer, GoldenCase } from "@blumfeld/sql/plan/test-support/golden-case.ts";
-import { isBinary, isCharacter, isConstructed, isNumeric, isTimestamp } from "@blumfeld/sql/types/index.ts";
-import { distanceMsMax, msOf } from "@blumfeld/sql/values/calendar.ts";
+import { isBinary, isCharacter, isConstructed, isNumeric } from "@blumfeld/sql/types/index.ts";
+import { distanceMsMax } from "@blumfeld/sql/values/calendar.ts";
 import type { PlainJson } from "@blumfeld/sql/values/plain-json.ts";
-import type { MapValue, Value, Whole } from "@blumfeld/sql/values/value.ts";
+import type { MapValue, Value } from "@blumfeld/sql/values/value.ts";
 
 /** Faults that are known by the description of the difference. */
 const described: readonly RegExp[] = [
@@ -62,14 +63,6 @@ const isKnown = ({ value }: Step): boolean => value !== null && value !== undefi
 const makesNull = ({ args, value }: Step): boolean => value === null && args.every(isKnown);
 
 const isDated = ({ kind }: Step["type"]): boolean => kind === "DATE" || kind.startsWith("TIMESTAMP");
-
-/** The milliseconds since 1970 of a date or timestamp. NaN for NULL and for other types, so that every comparison with it is false. */
-function msIn(step: Step): number {
-  const { type, value } = step;
-  if (!isKnown(step)) return Number.NaN;
-  if (type.kind === "DATE") return (value as number) * dayMs;
-  return isTimestamp(type) && "precision" in type ? msOf(value as Whole, type.precision) : Number.NaN;
-}
 
 const averageMonthMs = (365.2425 * dayMs) / 12;
 
@@ -125,11 +118,6 @@ const wrongCalls: readonly ((step: Step, row: DifferingRow) => boolean)[] = [
   (step) => yearAt(msIn(step)) < -4800,
   // More than 273,000 years from 1970, Blumfeld gives NULL. Flink goes farther, until its months or days overflow.
   (step) => makesNull(step) && Math.abs(aimedMs(step)) > distanceMsMax,
-  // Flink writes the TIME of a TIMESTAMP before 1970 with negative hours and minutes.
-  (step) =>
-    isCast(step) &&
-    step.type.kind === "TIME" &&
-    step.args.some((from) => from.type.kind === "TIMESTAMP" && msIn(from) % dayMs < 0),
   // The hours, minutes and seconds of a DATE are 0. Flink takes its days for milliseconds.
   ({ args: [from], name, value }) => name === "EXTRACT" && from!.type.kind === "DATE" && value === 0,
   // For a text that does not fit the pattern, Flink's TO_DATE gives a day in the year 1705471, which some functions cut to 5471. If the expression gives a date
@@ -172,7 +160,7 @@ const wrongCalls: readonly ((step: Step, row: DifferingRow) => boolean)[] = [
 ];
 
 const isFlinksFaultIn = (row: DifferingRow): boolean =>
-  row.steps.some((step) => wrongCalls.some((isWrong) => isWrong(step, row)));
+  hasMisroundedTime(row) || row.steps.some((step) => wrongCalls.some((isWrong) => isWrong(step, row)));
 
 export function isAllowed({ flinksError, rows, text }: Difference): boolean {
   if (described.some((fault) => fault.test(text))) return true;
