@@ -13,8 +13,8 @@ import { fromStored, toStored, unscaledOf } from "./logical-values.ts";
 import { type AvroType, branchName, type RecordType, type UnionType } from "./types.ts";
 import { unionForm } from "./value-forms.ts";
 
-/** Such as 12.50, 1,234.5 or 1.0E7. */
-const numberInText = /^[-+]?\d+([.,]\d+){0,20}(E[-+]?\d+)?$/i;
+/** Such as 12.50, .500, 1,234.5, 1 234,50 or 1.0E7, also between blanks. */
+const numberInText = /^ *[-+]?[.,]?\d+([.,' ]\d+){0,20}(E[-+]?\d+)? *$/i;
 
 /** `text`: what `json` was parsed from. A decimal takes its digits from there, because a double has only about 15. */
 export function valueFromJson(type: AvroType, json: Json, text = ""): unknown {
@@ -105,8 +105,9 @@ class JsonInput {
     const bytes = Buffer.from(json, "latin1");
     const hasSize = type.kind !== "fixed" || bytes.length === size;
     if (logical?.name === "decimal" && numberInText.test(json)) {
-      const isValid = hasSize && String(unscaledOf(bytes)).replace("-", "").length <= logical.precision;
-      // The bytes of about one value in a million spell a number of this length with a point or a comma.
+      const unscaled = hasSize ? unscaledOf(bytes) : null;
+      const isValid = unscaled !== null && String(unscaled).replace("-", "").length <= logical.precision;
+      // The bytes of only a few values in a million spell a number of this length with a point or a comma.
       const isSpelledOut = json.length >= 4 && /[.,]/.test(json);
       if (!isValid || isSpelledOut) {
         const meaning = isValid ? `the bytes of the decimal ${fromStored(logical, bytes)}` : "a decimal's bytes";

@@ -55,6 +55,9 @@ test.each([
   [{ ...price, precision: 18 }, '"9.30"', "the bytes of the decimal 9593290.72;"],
   [{ ...price, precision: 18 }, '"12,34"', "send a number without quotes"],
   [{ ...price, precision: 18 }, '"1,234.5"', "send a number without quotes"],
+  [{ ...price, precision: 18 }, '"-.50"', "send a number without quotes"],
+  [{ ...price, precision: 18 }, '" 12.50 "', "send a number without quotes"],
+  [{ ...price, precision: 20 }, '"1 234,50"', "send a number without quotes"],
   [{ ...price, precision: 18 }, '"+1.0E7"', "send a number without quotes"],
 ])("%j refuses %s", (type, json, reason) => expect(() => stored(type, json)).toThrow(reason));
 
