@@ -186,6 +186,8 @@ const quantitySchemas = {
     '{"type":"record","name":"Row","fields":[{"name":"count","type":"int"},{"name":"kg","type":"double"}]}',
   "quantity.json": '{"type":"object","properties":{"count":{"type":"integer"},"kg":{"type":"number"}}}',
   "quantity.proto": 'syntax = "proto3"; message Row { int32 count = 1; double kg = 2; }',
+  "wrapped.proto": `syntax = "proto3"; import "google/protobuf/wrappers.proto";
+    message Row { google.protobuf.Int32Value count = 1; google.protobuf.DoubleValue kg = 2; }`,
 };
 
 test.each(Object.entries(quantitySchemas))(
@@ -193,7 +195,7 @@ test.each(Object.entries(quantitySchemas))(
   async (name, text) => {
     writeFileSync(join(folder, name), text);
     const importing = ["produce", name, "--input", "csv", "--schema", join(folder, name)];
-    expect(await blum("kg;count\n1.500;12.000\n", ...importing)).toMatchObject({
+    expect(await blum("kg;count\n52.52;12.000\n", ...importing)).toMatchObject({
       code: 1,
       error: expect.stringContaining("the cell 12.000 of the column count may mean 12000"),
     });
@@ -202,7 +204,7 @@ test.each(Object.entries(quantitySchemas))(
       error: expect.stringContaining("the cell 1.5 of the column kg has a decimal point"),
     });
     expect((await blum("count;kg\n1;1,5\n", ...importing)).error).toContain("add --decimal-comma if it begins");
-    await output("count;kg\n12.000;1.234,5\n", ...importing, "--decimal-comma");
+    await output("count;kg\n12.000;1.234,5\n4;1,5E+03\n", ...importing, "--decimal-comma");
     const warned = await blum("count;kg\n1;1.234\n2;2.345\n", ...importing);
     expect(warned.error.match(/may mean \d+/g)).toEqual(["may mean 1234"]);
     expect((await blum("count;kg\n3;3.456\n", ...importing, "--no-decimal-comma")).error).not.toContain("may mean");
@@ -213,6 +215,7 @@ test.each(Object.entries(quantitySchemas))(
         .map((line) => JSON.parse(line)),
     ).toEqual([
       { count: 12000, kg: 1234.5 },
+      { count: 4, kg: 1500 },
       { count: 1, kg: 1.234 },
       { count: 2, kg: 2.345 },
       { count: 3, kg: 3.456 },

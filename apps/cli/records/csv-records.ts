@@ -140,7 +140,8 @@ class Table {
 
   #numberOf(cell: string, column: string, line: number): string {
     if (cell === "") return "null";
-    if (this.#format.isAmbiguous(cell)) this.#refuse(line, ambiguityOf(cell, column), formatStep);
+    if (this.#format.isAmbiguous(cell, this.#isInteger(column)))
+      this.#refuse(line, ambiguityOf(cell, column), formatStep);
     const number = this.#format.read(cell);
     if (number !== null) return number;
     const form = this.#format.hasDecimalComma ? "-1.234,5" : "-1234.5, or add --decimal-comma for -1.234,5";
@@ -151,9 +152,9 @@ class Table {
   /** A cell that is not a number stays as it is, because the field may also take a date, or a number with leading zeros. */
   #forSchema(cell: string, column: string, line: number): string {
     const text = cell.trim();
-    if (this.#format.isAmbiguous(text)) {
+    if (this.#format.isAmbiguous(text, this.#isInteger(column))) {
       const problem = ambiguityOf(text, column);
-      if (this.#options.schemaNumbers?.get(column) === "integer") this.#refuse(line, problem, formatStep);
+      if (this.#isInteger(column)) this.#refuse(line, problem, formatStep);
       // Earlier releases read a fraction here, which is right for many files. So their imports must still succeed.
       if (!this.#hasWarned) this.#options.note(`line ${line}: ${problem}, but is read as a fraction; ${formatStep}`);
       this.#hasWarned = true;
@@ -164,6 +165,10 @@ class Table {
     if (number === null && this.#format.hasDecimalComma && /^-?\d+\.\d+$/.test(text))
       this.#refuse(line, `the cell ${text} of the column ${column} has a decimal point`, "omit --decimal-comma");
     return number ?? cell;
+  }
+
+  #isInteger(column: string): boolean {
+    return this.#options.schemaNumbers?.get(column) === "integer";
   }
 
   #leaveOut(cells: readonly string[], line: number): void {

@@ -1,6 +1,7 @@
 // Gives the cells of a table's row the types of a schema's fields.
 import { AvroSchema } from "../avro/schema.ts";
 import type { AvroType } from "../avro/types.ts";
+import { isWrapperDesc } from "../protobuf/base/bufbuild.ts";
 import { ProtobufSchema } from "../protobuf/schema.ts";
 import type { Schema } from "../schema.ts";
 
@@ -51,11 +52,13 @@ export function numberColumns(schema: Schema, text: string, message?: string): M
 
 function protobufNumbers(schema: ProtobufSchema, message: string | undefined): Columns {
   const columns = new Map<string, readonly string[]>();
-  for (const { jsonName, name, scalar = 0 } of schema.messageType(message).fields) {
+  for (const field of schema.messageType(message).fields) {
+    const isWrapped = field.message !== undefined && isWrapperDesc(field.message);
+    const { scalar = 0 } = isWrapped ? field.message.fields[0]! : field;
     const types: string[] = [];
     if (protobufFractions.includes(scalar)) types.push("number");
     if (protobufIntegers.includes(scalar)) types.push("integer");
-    columns.set(name, types).set(jsonName, types);
+    columns.set(field.name, types).set(field.jsonName, types);
   }
   return columns;
 }
