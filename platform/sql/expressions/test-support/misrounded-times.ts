@@ -1,7 +1,9 @@
 // For tests: the calls in which Flink rounds a time wrongly, so that its answer may differ. The tests in
 // functions/time/parts.test.ts compare these calls with the calendar instead.
-import { dayMs, type TimeZone } from "@blumfeld/core/java";
+import { dateOf, dayMs, type TimeZone, weekdayOf } from "@blumfeld/core/java";
 import { isTimestamp } from "../../types/index.ts";
+import { dayOfMs, momentOf } from "../../values/calendar.ts";
+import type { Whole } from "../../values/value.ts";
 import type { DifferingRow } from "./golden-expressions.ts";
 import { msIn, type Step } from "./steps.ts";
 
@@ -33,10 +35,18 @@ function hasOtherOffset(step: Step, from: Step, zone: TimeZone): boolean {
   return msIn(from) < knownOffsetsStartMs || zone.offsetAt(msIn(from)) !== zone.offsetAt(msIn(step));
 }
 
+/** Flink's CEIL ignores the digits after the milliseconds, and for a week or a longer unit the whole time of day. */
+function isRoundedBackwards({ name }: Step, from: Step, zone: TimeZone): boolean {
+  const ms = localMsIn(from, zone);
+  if (name !== "CEIL" || !("precision" in from.type) || Number.isNaN(ms)) return false;
+  if (momentOf(from.value as Whole, from.type.precision).nanos > 0 && ms % 1000 === 0) return true;
+  return ms % dayMs !== 0 && (dateOf(dayOfMs(ms)).day === 1 || weekdayOf(dayOfMs(ms)) === 0);
+}
+
 function isMisrounded(step: Step, zone: TimeZone): boolean {
   const [from, to] = step.args;
   if (from === undefined) return false;
-  if (isRoundedTowards1970(step, from, zone)) return true;
+  if (isRoundedTowards1970(step, from, zone) || isRoundedBackwards(step, from, zone)) return true;
   // Flink reads the argument in the Julian calendar, and writes the result in the Gregorian one.
   if (isRounding(step)) return localMsIn(from, zone) < gregorianStartMs || hasOtherOffset(step, from, zone);
   // Flink counts weeks through an INT of seconds, which overflows after 68 years.

@@ -25,7 +25,9 @@ test.each([
   "2024-02-29T23:59:59.999Z",
 ])("the parts of %s", (text) => {
   const date = new Date(text);
-  const [year, month, day] = [date.getUTCFullYear(), date.getUTCMonth(), date.getUTCDate()];
+  const year = date.getUTCFullYear();
+  const month = date.getUTCMonth();
+  const day = date.getUTCDate();
   const seconds = Math.floor(date.getTime() / 1000);
   expectTexts("TIMESTAMP(3)", sqlText(date.getTime()), {
     "CAST(x AS DATE)": text.slice(0, 10),
@@ -49,6 +51,25 @@ test.each([
       (Date.UTC(2030, 0) - date.getTime()) / (7 * 24 * 3_600_000),
     ),
   });
+});
+
+test.each([
+  ["1969-12-01 12:00:00.000000", "MONTH", "1970-01-01 00:00:00.000000"],
+  ["1969-12-28 12:00:00.000000", "WEEK", "1970-01-04 00:00:00.000000"],
+  ["2024-01-01 12:00:00.000000", "YEAR", "2025-01-01 00:00:00.000000"],
+  ["2024-01-01 12:00:00.000000", "QUARTER", "2024-04-01 00:00:00.000000"],
+  ["2024-03-31 23:59:59.999500", "QUARTER", "2024-04-01 00:00:00.000000"],
+  ["2024-03-01 00:00:00.000000", "MONTH", "2024-03-01 00:00:00.000000"],
+  ["2024-03-01 00:00:00.000500", "MONTH", "2024-04-01 00:00:00.000000"],
+  ["2024-03-01 00:00:00.000500", "SECOND", "2024-03-01 00:00:01.000000"],
+  ["2024-03-01 00:00:00.000500", "MILLISECOND", "2024-03-01 00:00:00.001000"],
+])("CEIL of %s to %s is not before its argument", (x, unit, expected) => {
+  expectTexts("TIMESTAMP(6)", x, { [`CEIL(x TO ${unit})`]: expected });
+});
+
+test("CEIL does not go back to the first of two midnights", () => {
+  const expected = { "TIMESTAMPDIFF(MINUTE, x, CEIL(x TO DAY))": 0 };
+  expectTexts("TIMESTAMP_LTZ(3)", "2026-11-01 05:00:00.000Z", expected, "America/Havana");
 });
 
 test("UNIX_TIMESTAMP counts the last second of 1969 as -1", () => {

@@ -116,7 +116,9 @@ const shortForm = (name: string, unit = name): FunctionDefinition => ({
 function edgeOfMs(unit: string, ms: number, isUp: boolean): number {
   const clock = unit === "DAY" ? dayMs : clockFields[unit]?.[0];
   if (clock !== undefined) return (isUp ? Math.ceil(ms / clock) : Math.floor(ms / clock)) * clock + 0;
-  return edgeOfDay(unit, dayOfMs(ms), isUp) * dayMs;
+  const edgeMs = edgeOfDay(unit, dayOfMs(ms), isUp) * dayMs;
+  // A time on the first day of a unit is already past the unit's beginning.
+  return isUp && edgeMs < ms ? edgeOfDay(unit, dayOfMs(ms) + 1, true) * dayMs : edgeMs;
 }
 
 function edgeFinder(unit: string, isUp: boolean, type: SqlType, zone: TimeZone): Implementation {
@@ -127,10 +129,14 @@ function edgeFinder(unit: string, isUp: boolean, type: SqlType, zone: TimeZone):
   return (value: Whole) => {
     const { ms, nanos } = momentOf(value, precision);
     const offset = hasZone ? zone.offsetAt(ms) : 0;
-    const whole = unit === "MILLISECOND" && isUp && nanos > 0 ? ms + 1 : ms;
-    const local = edgeOfMs(unit, whole + offset, isUp);
-    // A day or a longer unit may begin at another offset. An hour keeps its own, because it occurs twice when the clock is set back.
-    return timestampOf(hasZone && unit !== "HOUR" ? zone.fromLocal(local) : local - offset, 0, precision);
+    // Half a millisecond stands for any nanoseconds, which matter only for rounding up.
+    const exactMs = isUp && nanos > 0 ? ms + 0.5 : ms;
+    const local = edgeOfMs(unit, exactMs + offset, isUp);
+    // An hour keeps its offset, because it occurs twice when the clock is set back.
+    if (!hasZone || unit === "HOUR") return timestampOf(local - offset, 0, precision);
+    // A day or a longer unit may begin at another offset, and in some zones its midnight occurs twice.
+    const firstMs = zone.fromLocal(local);
+    return timestampOf(isUp && firstMs < exactMs ? zone.fromLocal(local, true) : firstMs, 0, precision);
   };
 }
 
