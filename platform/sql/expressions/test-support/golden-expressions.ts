@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { type TimeZone, timeZone, utc } from "@blumfeld/core/java";
-import { SqlError } from "../../errors.ts";
+import { type Place, SqlError } from "../../errors.ts";
 import { parseQuery } from "../../syntax/index.ts";
 import type { ExpressionNode, SelectNode } from "../../syntax/tree.ts";
 import { mapType, type SqlType, stringType, typeText } from "../../types/index.ts";
@@ -81,6 +81,12 @@ function isClose(found: unknown, expected: unknown, type: SqlType): boolean {
   }
   if (type.kind === "ARRAY" && Array.isArray(found) && Array.isArray(expected) && found.length === expected.length)
     return found.every((each, index) => isClose(each, expected[index], type.element));
+  // A map is recorded as an array of pairs.
+  if (type.kind === "MAP" && Array.isArray(found) && Array.isArray(expected) && found.length === expected.length)
+    return found.every(
+      ([key, value], index) =>
+        isClose(key, expected[index][0], type.key) && isClose(value, expected[index][1], type.value),
+    );
   if (type.kind === "ROW" && Array.isArray(found) && Array.isArray(expected) && found.length === expected.length)
     return found.every((each, index) => isClose(each, expected[index], type.fields[index]!.type));
   return isDeepStrictEqual(found, expected);
@@ -160,11 +166,7 @@ export function differencesIn(
     const difference =
       text === undefined
         ? null
-        : differenceIn(
-            answer,
-            () => compute(answer.types === undefined ? `${text} AS v` : text),
-            each.row !== undefined,
-          );
+        : differenceIn(answer, answer.types === undefined ? `${text} AS v` : text, compute, each.row !== undefined);
     if (difference === null) return [];
     const described = `${text!.slice(0, 300)}: ${difference.text}`;
     return isAllowed({ ...difference, text: described }) ? [] : [described];
@@ -174,14 +176,32 @@ export function differencesIn(
 const asNumber = (value: PlainJson, { kind }: SqlType): PlainJson =>
   (kind === "FLOAT" || kind === "DOUBLE") && typeof value === "string" && /\d/.test(value) ? Number(value) : value;
 
-function differenceIn(answer: Answer, compute: () => Found, isList: boolean): Difference | null {
+/** Whether the part of `text` that Flink marks lies apart from `own`, the place of the error here, and is invalid by itself. */
+function isSecondError(text: string, flinks: readonly number[], own: Place, compute: (text: string) => Found): boolean {
+  const [, column, , endColumn] = flinks as [number, number, number, number];
+  if (column <= own.endColumn && endColumn >= own.column) return false;
+  try {
+    compute(`SELECT ${text}`.slice(column - 1, endColumn));
+    return false;
+  } catch (thrown) {
+    if (!(thrown instanceof SqlError)) throw thrown;
+    return thrown.stage === "validate";
+  }
+}
+
+function differenceIn(
+  answer: Answer,
+  text: string,
+  compute: (text: string) => Found,
+  isList: boolean,
+): Difference | null {
   const { error } = answer;
   // For a few expressions, Flink generates Java code that does not compile or that fails with a NullPointerException. Such an error is no answer to compare
   // with.
   if (error !== undefined && /CompileException|NullPointer/.test(error.message)) return null;
   let found: Found;
   try {
-    found = compute();
+    found = compute(text);
   } catch (thrown) {
     if (!(thrown instanceof SqlError)) throw thrown;
     if (error === undefined) return { text: `fails in the stage ${thrown.stage}: ${thrown.message}` };
@@ -190,13 +210,16 @@ function differenceIn(answer: Answer, compute: () => Found, isList: boolean): Di
     const at = thrown.at === null ? null : [thrown.at.line, thrown.at.column, thrown.at.endLine, thrown.at.endColumn];
     // Flink names line 0 if the error is in a CAST that it has added itself.
     if (error.at?.length !== 4 || error.at[0] === 0 || at === null || isDeepStrictEqual(at, error.at)) return null;
-    return { text: `the error's place is ${at.join()}, not ${error.at.join()}` };
+    const remark = isSecondError(text, error.at, thrown.at!, compute)
+      ? "; the part that Flink marks is refused too"
+      : "";
+    return { text: `the error's place is ${at.join()}, not ${error.at.join()}: ${thrown.message}${remark}` };
   }
   if (error !== undefined) {
     // Flink reports a null in a NOT NULL column only when it writes the row. This project's result contains the null, and there is no error.
     if (error.message.includes("EnforcerException") && found.rows.some((row) => row.includes(null))) return null;
-    const text = `is ${JSON.stringify(found.rows)}, and does not fail in the stage ${error.stage}: ${error.message.slice(0, 200)}`;
-    return { text, flinksError: error.message };
+    const described = `is ${JSON.stringify(found.rows)}, and does not fail in the stage ${error.stage}: ${error.message.slice(0, 200)}`;
+    return { text: described, flinksError: error.message };
   }
   return valueDifference(answer, found);
 }

@@ -7,7 +7,7 @@ import { isDeepStrictEqual } from "node:util";
 import { seededRandom } from "@blumfeld/core/base";
 import { differencesIn, type ExpressionCase } from "@blumfeld/sql/expressions/test-support/golden-expressions.ts";
 import { compare } from "@blumfeld/sql/plan/test-support/compare.ts";
-import type { GoldenCase } from "@blumfeld/sql/plan/test-support/golden-case.ts";
+import type { GoldenAnswer, GoldenCase } from "@blumfeld/sql/plan/test-support/golden-case.ts";
 import { runCase } from "@blumfeld/sql/plan/test-support/run-case.ts";
 import { goldenPath } from "../../../golden/index.ts";
 import { cacheDir } from "../runner/cache.ts";
@@ -17,7 +17,13 @@ import type { ClientReport } from "../runner/report.ts";
 import { Choices } from "./random/choices.ts";
 import { hasSameEffect } from "./random/effect.ts";
 import { randomExpressions } from "./random/expressions.ts";
-import { isAllowed, withoutClock, withoutZeroVariances, withTrueSamples } from "./random/flinks-faults.ts";
+import {
+  isAllowed,
+  withoutClock,
+  withoutNullLags,
+  withoutZeroVariances,
+  withTrueSamples,
+} from "./random/flinks-faults.ts";
 import { randomQuery } from "./random/queries.ts";
 import { refusedQuery } from "./random/refused-queries.ts";
 
@@ -40,8 +46,10 @@ function differencesOf(answer: Answer): readonly string[] {
   // If Blumfeld and Flink both refuse a query, only the stage at which they refuse it is compared. They may name different places in the query: Blumfeld a
   // single word, and Flink a longer part that begins with it.
   if (answer.error && ours.error?.stage === answer.error.stage) return [];
-  const flinks = withoutZeroVariances(withoutClock(withTrueSamples(answer)), answer);
-  const results = ours.results.map((result) => withoutZeroVariances(withoutClock(result), answer));
+  const comparable = <Each extends GoldenAnswer>(each: Each): Each =>
+    withoutNullLags(withoutZeroVariances(withoutClock(each), answer), answer);
+  const flinks = comparable(withTrueSamples(answer));
+  const results = ours.results.map(comparable);
   const { got, wanted } = compare(flinks, { ...ours, results });
   if (isDeepStrictEqual(got, wanted) || hasSameEffect(results[0], flinks)) return [];
   const reasons = [ours.error && `ours: ${ours.error.message}`, answer.error && `Flink's: ${answer.error.message}`];

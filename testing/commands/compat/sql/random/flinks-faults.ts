@@ -22,13 +22,17 @@ const described: readonly RegExp[] = [
   // ROUND and TRUNCATE of a DECIMAL, if the number of digits is not a constant: Flink's result may have fewer digits after the point than its type says.
   /^(ROUND|TRUNCATE)\(.*: is \[/,
   // Flink splits a character past U+FFFF into two halves.
-  /^JSON_QUOTE\(.*\\ud8/,
+  /JSON_QUOTE\(.*\\ud8.*, not .*\\u1[0-9a-f]{4}\\+ud/,
   // In Flink, a streaming query with OFFSET returns more rows than LIMIT allows.
   /LIMIT \d+ OFFSET/,
   // LAG writes a null into a column that Flink takes for NOT NULL, or Flink generates Java code that does not compile.
   /Flink's: (EnforcerException|CompileException|NullPointerException)/,
   // Flink does not check the type of the JSON text, and reads the address of a Java object as JSON.
   /: fails in the stage validate: JSON_(QUERY|VALUE) cannot be called with (ARRAY|MAP|ROW|BINARY|VARBINARY|BYTES)\b/,
+  // For a field of a value that is no row, Blumfeld marks the value with the field's name, and Flink may mark only the value.
+  /: the error's place is (\d+,\d+),\d+,\d+, not \1,\d+,\d+: a value of type \w+ has no field/,
+  // The expression has two errors, and Flink reports the other one.
+  /: the error's place is .*; the part that Flink marks is refused too$/,
   // Both refuse a call that cannot take the result of a NULLIF of a text and a number. Blumfeld reports the NULLIF first, and Flink the call around it.
   /^(?!NULLIF).+NULLIF\(.*: fails in the stage plan, not validate: NULLIF compares a string with a number/,
 ];
@@ -53,6 +57,20 @@ const crashes: readonly (readonly [text: RegExp, message: RegExp])[] = [
   [/TIMESTAMPDIFF\(/, /^CodeGenException: TIMESTAMP_LTZ only supports diff between the same type/],
   // No crash, but a gap: in batch mode, Flink has no DISTINCT aggregates for GROUP BY TUMBLE(…), HOP(…) and SESSION(…).
   [/DISTINCT.* GROUP BY .*(TUMBLE|HOP|SESSION)\(/, /^TableException: DISTINCT aggregates are currently not supported/],
+  // Flink's parser has no FILTER for the aggregates of JSON.
+  [/JSON_\w+AGG\([^)]*\) FILTER/, /^ParseException: Incorrect syntax near the keyword 'FILTER'/],
+  // Flink's TIMESTAMPADD takes only integers.
+  [
+    /TIMESTAMPADD\(/,
+    /^SqlValidatorException: Cannot apply 'TIMESTAMPADD' to arguments of type 'TIMESTAMPADD\(<[A-Z ]+>, <(DOUBLE|FLOAT|DECIMAL)/,
+  ],
+  // To compute a DISTINCT aggregate, Flink passes the other aggregates through MIN, which takes no multiset.
+  [
+    /COLLECT\(.*DISTINCT|DISTINCT.*COLLECT\(/,
+    /^TableException: Min aggregate function does not support type: ''MULTISET/,
+  ],
+  // Flink picks a sum that cannot retract for a DISTINCT aggregate in a hopping window with grouping sets.
+  [/SUM\(DISTINCT.*HOP\(.*(GROUPING SETS|CUBE|ROLLUP)/, /^TableException: This function does not support retraction/],
   // Another gap: in batch mode, Flink has no GROUP BY SESSION(…).
   [/ GROUP BY .*SESSION\(/, /^TableException: Window SessionGroupWindow\(.*\) is not supported right now/],
 ];
@@ -155,6 +173,9 @@ const wrongCalls: readonly ((step: Step, row: DifferingRow) => boolean)[] = [
     name === "PRINTF" && args.some((arg) => isKnown(arg) && (isConstructed(arg.type) || isBinary(arg.type))),
   // Whether two equal arrays or maps with a NULL in them are equal depends on how Flink happens to hold them in memory.
   ({ args, name, value }) => (name === "=" || name === "<>") && value === (name === "=") && args.every(containsNull),
+  // Blumfeld writes the exponent of a VARIANT's number as that of any other number in JSON, with its plus sign.
+  ({ args: [from], name, value }) =>
+    name === "JSON_STRING" && from!.type.kind === "VARIANT" && /\dE\+/.test(String(value)),
   // A search from the smallest INT overflows, and begins at the greatest one.
   ({ args, name }) => (name === "LOCATE" || name === "POSITION") && args[2]?.value === -(2 ** 31),
 ];
@@ -214,4 +235,16 @@ export function withTrueSamples(answer: GoldenCase): GoldenCase {
     { ...answer, schema },
     (column, value) => samples.includes(schema[column]![0]) && Number(value) === -1,
   );
+}
+
+/**
+ * Replaces -1 by null in LAG and LEAD with a default. Flink takes them for NOT NULL, and gives -1 if the other row's value is null. The table may contain -1
+ * too, so this is applied to both answers.
+ */
+export function withoutNullLags<Answer extends GoldenAnswer>(answer: Answer, { query = "" }: GoldenCase): Answer {
+  const names = [...query.matchAll(/(?:LAG|LEAD)\(\w+, \d+, .*?\) OVER (?:\w+|\(.*?\)) AS (\w+)/g)].map(
+    ([, name]) => name,
+  );
+  if (names.length === 0 || answer.schema === undefined) return answer;
+  return withNulls(answer, (column, value) => names.includes(answer.schema![column]![0]) && Number(value) === -1);
 }
