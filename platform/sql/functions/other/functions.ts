@@ -31,7 +31,7 @@ const define = (name: string, declared: Omit<SimpleFunction, "group">): Function
  */
 function addressNumber(address: string): number | null {
   const parts = address.split(".");
-  if (parts.length < 2 || parts.length > 4 || !parts.every((part) => /^\d{1,10}$/.test(part))) return null;
+  if (parts.length > 4 || !parts.every((part) => /^\d{1,10}$/.test(part))) return null;
   const numbers = parts.map(Number);
   const last = numbers.pop()!;
   if ([...numbers, last].some((number) => number > 255)) return null;
