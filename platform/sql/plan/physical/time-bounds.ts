@@ -18,10 +18,14 @@ interface TimePlus {
   readonly ms: number;
 }
 
+/** Months have no fixed length, although they may have the same one at two times. */
+const hasMonths = (expression: TypedExpression): boolean =>
+  expression.type.kind === "INTERVAL_MONTH" || (expression.kind === "call" && expression.args.some(hasMonths));
+
 /** Recognizes a time attribute plus a constant, such as `r.t - INTERVAL '5' MINUTE`. Null for other expressions. */
 function timePlus(expression: TypedExpression, columns: readonly PlanColumn[], constants: RunContext): TimePlus | null {
   const [column, ...more] = [...columnsOf(expression)];
-  if (column === undefined || more.length > 0 || columns[column]!.time === null) return null;
+  if (column === undefined || more.length > 0 || columns[column]!.time === null || hasMonths(expression)) return null;
   const compute = compile(expression, constants);
   const msAt = (time: number): number => {
     const row: Value[] = [];
