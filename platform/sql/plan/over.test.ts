@@ -73,3 +73,56 @@ describe("ORDER BY with several columns", () => {
     expect(planned("batch", "SUM(a) OVER (ORDER BY a, ts RANGE UNBOUNDED PRECEDING)")).not.toThrow();
   });
 });
+
+describe("arguments of another type than the column", () => {
+  const rows: InputItem[] = ["0.10", null, "1.10", "2.60"].map((price, id) => ["+I", id, price]);
+  const day = "TIMESTAMPADD(DAY, id, DATE '2020-01-01')";
+  const tables = { t: ["(id INT, price DECIMAL(4, 2)) WITH ('connector' = 'rows')", ...rows] } as const;
+  const column = (expression: string, mode: "streaming" | "batch" = "batch"): unknown[] =>
+    (finalRows(`SELECT id, ${expression} FROM t`, tables, mode) as unknown[][]).map(([, value]) => value);
+
+  test("LAG converts its default in streaming mode too", () => {
+    expect(column("LAG(price, 1, 5) OVER (ORDER BY id)", "streaming")).toEqual(["5.00", "0.10", null, "1.10"]);
+  });
+
+  test.each([
+    ["<= 2.0", [0, 1]],
+    ["< 2.5", [0, 1]],
+    ["= 2.0", [1]],
+    ["= 1.5", []],
+  ])("a Top-N has the bound %s", (bound, ids) => {
+    const query = `SELECT id FROM (SELECT id, ROW_NUMBER() OVER (ORDER BY id) AS n FROM t) WHERE n ${bound}`;
+    expect(finalRows(query, tables)).toEqual(ids.map((id) => [id]));
+  });
+
+  test.each([
+    ["LAG(price, 1, 5) OVER (ORDER BY id)", ["5.00", "0.10", null, "1.10"]],
+    ["LEAD(CAST(id AS DOUBLE), 1, 0.5) OVER (ORDER BY id)", [1, 2, 3, 0.5]],
+    ["LAG(id, 1, '-7') OVER (ORDER BY id)", [-7, 0, 1, 2]],
+    ["COALESCE(LAG(price, 1, 0) OVER (ORDER BY id), price)", ["0.00", "0.10", "1.10", "1.10"]],
+    ["LAG(ARRAY['a'], 1, ARRAY['long']) OVER (ORDER BY id)", [["long"], ["a"], ["a"], ["a"]]],
+    ["IFNULL(LAG(CAST(price AS STRING), 1, 'x') OVER (ORDER BY id), 'y')", ["x", "0.10", "y", "1.10"]],
+    ["COUNT(*) OVER (ORDER BY 9000000000000000000 + id RANGE 1 PRECEDING)", ["1", "2", "2", "2"]],
+    [`COUNT(*) OVER (ORDER BY ${day} RANGE INTERVAL '1' DAY PRECEDING)`, ["1", "2", "2", "2"]],
+    ["COUNT(*) OVER (ORDER BY id RANGE 1.5 PRECEDING)", ["1", "2", "2", "2"]],
+    ["COUNT(*) OVER (ORDER BY price RANGE 1 PRECEDING)", ["1", "1", "2", "1"]],
+    ["COUNT(*) OVER (ORDER BY price RANGE 1.5 PRECEDING)", ["1", "1", "2", "2"]],
+  ])("%s", (expression, wanted) => expect(column(expression)).toEqual(wanted));
+
+  test.each([
+    ["LAG(id, 1, 2.5)", "the default of LAG does not fit INT"],
+    ["LEAD(price, 1, 100)", "the default of LEAD does not fit DECIMAL(4, 2)"],
+    ["LEAD(price, 1, '100')", "the default of LEAD does not fit DECIMAL(4, 2)"],
+    ["LAG(id, 1.5E0)", "the distance of LAG must be an integer"],
+    ["NTILE(0)", "the argument of NTILE must be at least 1, not 0"],
+    ["LAG(id, 1.0)", "the distance of LAG must be an integer"],
+    ["NTILE(2.0)", "the argument of NTILE must be an integer"],
+    ["LAG()", "LAG needs an argument"],
+  ])("%s is refused", (call, message) => expect(() => column(`${call} OVER (ORDER BY id)`)).toThrow(message));
+
+  test.each([
+    [`COUNT(*) OVER (ORDER BY ${day} RANGE INTERVAL '1' MONTH PRECEDING)`, "cannot be months or years"],
+    ["COUNT(*) OVER (ORDER BY id RANGE CAST(NULL AS INT) PRECEDING)", "cannot be NULL"],
+    ["PARSE_JSON('[1, 2]')[1.0]", "array[integer]"],
+  ])("%s is refused", (expression, message) => expect(() => column(expression)).toThrow(message));
+});

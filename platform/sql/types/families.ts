@@ -10,6 +10,8 @@ export const isCharacter = family("CHAR", "VARCHAR");
 export const isBinary = family("BINARY", "VARBINARY");
 export const isInteger = family("TINYINT", "SMALLINT", "INT", "BIGINT");
 export const isExact = family("TINYINT", "SMALLINT", "INT", "BIGINT", "DECIMAL");
+/** Whether the type is a DECIMAL with digits after the point, whose stored integer is not its value. */
+export const hasFraction = (type: SqlType): boolean => type.kind === "DECIMAL" && type.scale > 0;
 export const isApproximate = family("FLOAT", "DOUBLE");
 export const isNumeric = family("TINYINT", "SMALLINT", "INT", "BIGINT", "DECIMAL", "FLOAT", "DOUBLE");
 export const isInterval = family("INTERVAL_MONTH", "INTERVAL_TIME");

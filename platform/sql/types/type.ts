@@ -3,6 +3,8 @@
 interface Nullable {
   /** Whether the value of the column or expression may be null. False: it is NOT NULL. */
   readonly nullable: boolean;
+  /** The type is NOT NULL, as in Flink, although the value may be null. Stored jobs find their state by the type as it is declared. */
+  readonly hidesNulls?: boolean;
 }
 
 /** The types without parameters. STRING and BYTES are not among them: they are VARCHAR and VARBINARY with the length `unbounded`. */

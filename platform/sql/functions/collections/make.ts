@@ -4,6 +4,7 @@ import type { Compute, ScalarFunction, TypedExpression } from "../../expressions
 import {
   arrayType,
   commonType,
+  hasFraction,
   intType,
   isCharacter,
   isInteger,
@@ -139,6 +140,7 @@ function itemOf(call: Call): TypedExpression {
     const isFit = isNumeric(type.key) === isNumeric(index.type) && isCharacter(type.key) === isCharacter(index.type);
     if (isFit) return item(itemOfMap, orNull(type.value), [value, converted(index, type.key)]);
   }
+  if (hasFraction(index.type)) throw misfit(call, ["array[integer]", "map[key]", "row['field']"]);
   if (type.kind === "VARIANT") return item(variantItem, variantType);
   if ("fields" in type && index.kind === "literal") {
     const at =

@@ -101,7 +101,7 @@ export function coalesced(call: Call): TypedExpression {
   const args = call.args.map((arg) => withType(arg, found, call.at, "validate"));
   // If an argument can never be null, COALESCE does not need the arguments after it. Leave them out: a constant among them could otherwise fail while the query
   // is planned.
-  const last = args.findIndex((arg) => !arg.type.nullable);
+  const last = args.findIndex((arg, at) => !arg.type.nullable && types[at]!.hidesNulls !== true);
   const needed = last < 0 ? args : args.slice(0, last + 1);
   if (needed.length === 1) return { ...needed[0]!, type };
   return { kind: "call", fn: coalesceFunction, args: needed, type, at: call.at };
@@ -111,7 +111,8 @@ export function coalesced(call: Call): TypedExpression {
 export function ifNull(call: Call): TypedExpression {
   const typed = coalesced(call);
   const value = call.args[0]!;
-  return typed.type.kind === "VARCHAR" && isCharacter(value.type) && !value.type.nullable ? value : typed;
+  const isNeverNull = !value.type.nullable && value.type.hidesNulls !== true;
+  return typed.type.kind === "VARCHAR" && isCharacter(value.type) && isNeverNull ? value : typed;
 }
 
 const family = (type: SqlType): string =>

@@ -72,6 +72,16 @@ test("CEIL does not go back to the first of two midnights", () => {
   expectTexts("TIMESTAMP_LTZ(3)", "2026-11-01 05:00:00.000Z", expected, "America/Havana");
 });
 
+test("TIMESTAMPADD reads a DECIMAL with its fraction, and refuses a part of a month", () => {
+  const start = "TIMESTAMP '2020-01-31 00:00:00'";
+  expectTexts("DECIMAL(4, 2)", "1.50", {
+    [`TIMESTAMPADD(HOUR, x, ${start})`]: "2020-01-31 01:30:00",
+    [`TIMESTAMPADD(YEAR, x, ${start})`]: "2021-07-31 00:00:00",
+  });
+  const results = [{ expr: `TIMESTAMPADD(MONTH, 1.5, ${start})` }];
+  expect(differencesIn({ id: "", results })).toEqual([expect.stringContaining("only whole months, not 1.5")]);
+});
+
 test("UNIX_TIMESTAMP counts the last second of 1969 as -1", () => {
   expectTexts("STRING", "1969-12-31 23:59:59.500", { "UNIX_TIMESTAMP(x, 'yyyy-MM-dd HH:mm:ss.SSS')": -1 });
 });

@@ -1,7 +1,7 @@
 // Functions that take dates and times apart or move them: EXTRACT and its short forms, FLOOR, CEIL, TIMESTAMPADD and TIMESTAMPDIFF.
 
 import { dayMs, type TimeZone, timeZone, utc } from "@blumfeld/core/java";
-import { SqlError } from "../../errors.ts";
+import { SqlError, type Stage } from "../../errors.ts";
 import type { ScalarFunction, TypedExpression } from "../../expressions/typed.ts";
 import {
   bigintType,
@@ -20,6 +20,7 @@ import { floorRemainderWhole } from "../../values/whole.ts";
 import { type Call, callOf, type FunctionDefinition, misfit } from "../base/definition.ts";
 import { type Implementation, strictly } from "../base/strict.ts";
 import { converted } from "../cast/convert.ts";
+import { toDouble } from "../cast/numbers.ts";
 import { ceilOfNumber, floorOfNumber } from "../math/functions.ts";
 import { timeArithmetic } from "../operators/time-arithmetic.ts";
 import { clockFields, dateFields, edgeOfDay, monthsBetween } from "./fields.ts";
@@ -180,10 +181,21 @@ const unitSizes: Readonly<Record<string, readonly [size: number, isMonths: boole
   MILLISECOND: [1, false],
 };
 
-const multiplied = (size: number): ScalarFunction => ({
+/** Makes the function that turns a count of units into milliseconds or months. */
+function lengthOf(type: SqlType, size: number, isMonths: boolean, stage: Stage): (count: Value) => number {
+  const numberOf = toDouble(type);
+  return (count) => {
+    const length = numberOf(count) * size;
+    if (isMonths && length % 1 !== 0)
+      throw new SqlError(stage, `TIMESTAMPADD takes only whole months, not ${length}; use a unit such as DAY`);
+    return Math.round(length) + 0;
+  };
+}
+
+const multiplied = (size: number, isMonths: boolean): ScalarFunction => ({
   name: "*",
   isDeterministic: true,
-  compile: (args) => strictly((count: Whole) => Number(count) * size, args),
+  compile: (args, [type]) => strictly(lengthOf(type!, size, isMonths, "run"), args),
 });
 
 /** An interval that is `count` times the unit. */
@@ -192,8 +204,8 @@ function intervalOf(unit: string, count: TypedExpression, call: Call): TypedExpr
   if (size === undefined || !isNumeric(count.type)) throw misfit(call, [`${call.name}(unit, number, time)`]);
   const type = withNullable(size[1] ? monthIntervalType : timeIntervalType, count.type.nullable);
   if (count.kind === "literal" && count.value !== null)
-    return { kind: "literal", value: Number(count.value) * size[0], type };
-  return { kind: "call", fn: multiplied(size[0]), args: [count], type, at: call.at };
+    return { kind: "literal", value: lengthOf(count.type, ...size, "validate")(count.value), type };
+  return { kind: "call", fn: multiplied(...size), args: [count], type, at: call.at };
 }
 
 function added(call: Call): TypedExpression {

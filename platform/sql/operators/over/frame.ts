@@ -23,7 +23,7 @@ export interface FrameOptions {
    * For RANGE with a distance: returns the row's value of ORDER BY as a number, or null for NULL. For DESC the number is negated, so that it always rises from
    * row to row. The rows with NULL are all first or all last.
    */
-  readonly rangeOf: RowFunction<number | null> | null;
+  readonly rangeOf: RowFunction<number | bigint | null> | null;
 }
 
 /** Where a row is in its ordered partition. */
@@ -59,16 +59,17 @@ function rangeEnd({ afterEqual, at, rows }: RowPlace, distance: number, options:
  * Returns the value of ORDER BY at which the frame of a RANGE begins or ends. Null if the current row has NULL there: this end of the frame is then at the
  * first or last row that has NULL too.
  */
-function limitOf(rows: RowList, at: number, distance: number, { rangeOf }: FrameOptions): number | null {
+function limitOf(rows: RowList, at: number, distance: number, { rangeOf }: FrameOptions): number | bigint | null {
   const value = rangeOf!(rows.at(at)!);
-  return value === null ? null : value + distance;
+  if (value === null) return null;
+  return typeof value === "bigint" && Number.isInteger(distance) ? value + BigInt(distance) : Number(value) + distance;
 }
 
 /**
  * Calls `isInside` with the rows' values of ORDER BY. Returns the index of the first row for which it returns true. It must then return true for all later rows
  * too.
  */
-function firstPlace(rows: RowList, { rangeOf }: FrameOptions, isInside: (value: number) => boolean): number {
+function firstPlace(rows: RowList, { rangeOf }: FrameOptions, isInside: (value: number | bigint) => boolean): number {
   const ofNull = rangeOf!(rows.at(0)!) === null ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY;
   let from = 0;
   let to = rows.length;

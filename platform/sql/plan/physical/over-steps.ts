@@ -13,9 +13,10 @@ import {
   TimeOver,
   ValueOver,
 } from "../../operators/index.ts";
-import type { Row, Value } from "../../values/value.ts";
+import type { Row, Value, Whole } from "../../values/value.ts";
 import { callFunction } from "../base/expression.ts";
 import type { OverCall, OverFrame, OverNode } from "../logical/node.ts";
+import { computedArgs } from "../logical/place-calls.ts";
 import { checkCalls } from "./aggregate-steps.ts";
 import { byKey } from "./division.ts";
 import { callText, expressionText } from "./expression-text.ts";
@@ -205,7 +206,7 @@ function rowCall(call: OverCall, operator: OperatorContext, retracts: boolean, a
       `${call.name} is supported in batch mode only, because it needs the rows that follow`,
       at,
     );
-  return { aggregation, args: call.args.map((arg) => operator.value(arg)), filter: null };
+  return { aggregation, args: computedArgs(call.args, at).map((arg) => operator.value(arg)), filter: null };
 }
 
 /**
@@ -246,11 +247,13 @@ function batchOver(node: OverNode, input: PhysicalNode): PhysicalNode {
         new BatchOver({
           partitionBy,
           order: rowOrder(orderBy, input.columns),
-          frame: node.frame ?? wholeStart,
+          frame: unscaledFrameOf(node, input),
           rangeOf: rangeOf(node, input),
           aggregates: operator.aggregates(aggregated, true),
           calls: calls.map((call): number | PlaceFunction =>
-            call.kind === "aggregate" ? next++ : { name: call.name, args: call.args.map((arg) => operator.value(arg)) },
+            call.kind === "aggregate"
+              ? next++
+              : { name: call.name, args: computedArgs(call.args, node.at).map((arg) => operator.value(arg)) },
           ),
         }),
       );
@@ -258,20 +261,29 @@ function batchOver(node: OverNode, input: PhysicalNode): PhysicalNode {
   });
 }
 
+/** A RANGE over a DECIMAL is measured in its last digit, because 1.1 − 1 is more than 0.1 in floating point. */
+function unscaledFrameOf({ frame, orderBy: [order] }: OverNode, { columns }: PhysicalNode): OverFrame {
+  const type = order && columns[order.index]!.type;
+  if (frame?.unit !== "RANGE" || type?.kind !== "DECIMAL") return frame ?? wholeStart;
+  const unscaled = (distance: number): number => Number((distance * 10 ** type.scale).toPrecision(15));
+  return { ...frame, from: unscaled(frame.from), to: unscaled(frame.to) };
+}
+
 /**
  * For frames with RANGE: makes the function that returns a row's ORDER BY value as a number. For DESC the number is negated, so that it always rises from row
  * to row. Null for other frames.
  */
-function rangeOf({ frame, orderBy }: OverNode, { columns }: PhysicalNode): ((row: Row) => number | null) | null {
+function rangeOf(
+  { frame, orderBy }: OverNode,
+  { columns }: PhysicalNode,
+): ((row: Row) => number | bigint | null) | null {
   const [order] = orderBy;
   if (frame?.unit !== "RANGE" || order === undefined) return null;
   const { index, isDescending } = order;
   const { type } = columns[index]!;
   const isTime = type.kind === "TIMESTAMP" || type.kind === "TIMESTAMP_LTZ";
-  const scale = type.kind === "DECIMAL" ? 10 ** type.scale : 1;
-  const numberOf = isTime
-    ? timeMsOf(columns, index)
-    : (row: Row) => (row[index] === null ? null : Number(row[index]) / scale);
+  // A bigint stays one, because a number would round it.
+  const numberOf = isTime ? timeMsOf(columns, index) : (row: Row) => row[index] as Whole | null;
   return (row) => {
     const value = numberOf(row);
     return value === null || !isDescending ? value : -value;

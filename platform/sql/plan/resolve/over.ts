@@ -1,35 +1,20 @@
 // Resolves functions with OVER.
+import { dayMs } from "@blumfeld/core/java";
 import { type Place, SqlError } from "../../errors.ts";
 import { isAggregate, type TypedExpression, typeAggregate } from "../../expressions/index.ts";
+import { toDouble } from "../../functions/cast/numbers.ts";
 import type { BoundNode, ExpressionNode, PlacedCall, SelectNode, SortNode, WindowNode } from "../../syntax/tree.ts";
-import { bigintType, doubleType, isNumeric, isTimestamp, notNull, orNull, type SqlType } from "../../types/index.ts";
-import type { Value } from "../../values/value.ts";
+import { isInterval, isNumeric, isTimestamp, type SqlType } from "../../types/index.ts";
 import type { PlanContext } from "../base/context.ts";
 import { columnAt } from "../base/expression.ts";
 import { makeOver, withValues } from "../logical/make.ts";
 import type { OverCall, OverFrame, SortColumn } from "../logical/node.ts";
+import { isPlaceName, typeOfPlaceCall } from "../logical/place-calls.ts";
 import { overCalls } from "./calls.ts";
-import { constantOf, countOfNode } from "./constants.ts";
+import { constantOf, countOfNode, intervalMsOf } from "./constants.ts";
 import { keyOfNode } from "./node-key.ts";
 import type { QueryScope } from "./query-scope.ts";
 import type { Columns } from "./scope.ts";
-
-const countType = notNull(bigintType);
-const shareType = notNull(doubleType);
-
-type PlaceName = Extract<OverCall, { kind: "place" }>["name"];
-
-const placeTypes: Readonly<Record<PlaceName, SqlType | null>> = {
-  ROW_NUMBER: countType,
-  RANK: countType,
-  DENSE_RANK: countType,
-  NTILE: countType,
-  PERCENT_RANK: shareType,
-  CUME_DIST: shareType,
-  // LAG and LEAD return the type of their argument, so no type is given here.
-  LAG: null,
-  LEAD: null,
-};
 
 /**
  * Adds a column to the query's rows for each function call with OVER in these expressions. The returned function finds the column for such a call. For any
@@ -76,7 +61,7 @@ export function computeOver(
       {
         partitionBy: places.slice(0, partition.length),
         orderBy: window.orderBy.map((each, at) => sortColumn(each, places[partition.length + at]!)),
-        frame: frameOf(window, order[0] !== undefined && isTimestamp(order[0].type), context),
+        frame: frameOf(window, order[0]?.type, context),
         at: window.at,
       },
       typed.map(({ call }) => call),
@@ -118,11 +103,9 @@ function typeCall(
   context: PlanContext,
 ): { readonly call: OverCall; readonly type: SqlType } {
   const name = call.path[0]!.toUpperCase();
-  if (name in placeTypes) {
+  if (isPlaceName(name)) {
     const args = call.args.map((arg) => scope.type(arg));
-    // If the partition has no row at this distance, LAG and LEAD return their third argument, or null without one.
-    const type = placeTypes[name as PlaceName] ?? (args[2]?.type.nullable === false ? notNull : orNull)(args[0]!.type);
-    return { call: { kind: "place", name: name as PlaceName, args }, type };
+    return { call: { kind: "place", name, args }, type: typeOfPlaceCall(name, args, call.at, context) };
   }
   const plain: PlacedCall = { ...call, over: null };
   const typed = isAggregate(plain) ? typeAggregate(plain, scope) : context.functions.aggregate(plain, scope);
@@ -130,14 +113,23 @@ function typeCall(
   return { call: { kind: "aggregate", call: typed }, type: typed.type };
 }
 
-function distanceOf(node: ExpressionNode, isByTime: boolean, context: PlanContext): Value {
+/** The distance of a RANGE. It is in days for a DATE, and in milliseconds for other times. */
+function distanceOf(node: ExpressionNode, orderType: SqlType | undefined, context: PlanContext): number {
   const { type, value } = constantOf(node, context);
-  if (isByTime && isNumeric(type))
+  if (value === null) throw new SqlError("validate", "the distance of RANGE cannot be NULL", node.at);
+  if (isInterval(type))
+    return intervalMsOf(node, "the distance of RANGE", context) / (orderType?.kind === "DATE" ? dayMs : 1);
+  if (!isNumeric(type)) return Number(value);
+  if (orderType !== undefined && isTimestamp(orderType))
     throw new SqlError("validate", "RANGE over a time takes an interval, such as INTERVAL '5' SECOND", node.at);
-  return value;
+  return toDouble(type)(value);
 }
 
-function frameOf({ frame, orderBy }: WindowNode, isByTime: boolean, context: PlanContext): OverFrame | null {
+function frameOf(
+  { frame, orderBy }: WindowNode,
+  orderType: SqlType | undefined,
+  context: PlanContext,
+): OverFrame | null {
   if (frame === null)
     return orderBy.length > 0 ? null : { unit: "ROWS", from: Number.NEGATIVE_INFINITY, to: Number.POSITIVE_INFINITY };
   const bound = (node: BoundNode): number => {
@@ -148,7 +140,7 @@ function frameOf({ frame, orderBy }: WindowNode, isByTime: boolean, context: Pla
     const distance =
       frame.unit === "ROWS"
         ? countOfNode(node.value, "the distance of ROWS", context)
-        : Number(distanceOf(node.value, isByTime, context));
+        : distanceOf(node.value, orderType, context);
     return node.kind === "preceding" ? -distance : distance;
   };
   const hasDistance = [frame.from, frame.to].some((node) => node !== null && "value" in node);

@@ -1,6 +1,8 @@
 // Finds queries that are a Top-N, because they filter by ROW_NUMBER() with an upper bound. Only the first rows of a partition are needed for them.
 import { type Place, SqlError } from "../../errors.ts";
 import type { TypedExpression } from "../../expressions/index.ts";
+import { toDouble } from "../../functions/cast/numbers.ts";
+import { isNumeric } from "../../types/index.ts";
 import { columnAt, isCallOf } from "../base/expression.ts";
 import { makeFilter, makeProject } from "../logical/make.ts";
 import type { FilterNode, LogicalNode, OverNode, RankNode } from "../logical/node.ts";
@@ -59,7 +61,8 @@ function boundsOf(condition: TypedExpression, number: number): readonly [number,
   const isFirst = one.kind === "column" && one.index === number;
   const [column, literal] = isFirst ? [one, other] : [other, one];
   if (column.kind !== "column" || column.index !== number || literal.kind !== "literal") return null;
-  const bound = Number(literal.value);
+  const isNumber = isNumeric(literal.type) && literal.value !== null;
+  const bound = isNumber ? toDouble(literal.type)(literal.value) : Number(literal.value);
   switch (isFirst ? condition.fn.name : mirrored[condition.fn.name]) {
     case "<":
       return [1, Math.ceil(bound) - 1];
@@ -70,7 +73,7 @@ function boundsOf(condition: TypedExpression, number: number): readonly [number,
     case ">=":
       return [Math.ceil(bound), Number.POSITIVE_INFINITY];
     default:
-      return [bound, bound];
+      return [Math.ceil(bound), Math.floor(bound)];
   }
 }
 
