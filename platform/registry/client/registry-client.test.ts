@@ -74,7 +74,8 @@ test("a registry that never answers, or never ends, costs bounded time and memor
     const write = (): void => {
       if (response.destroyed) return;
       sentBytes += chunk.length;
-      response.write(chunk, write);
+      // A write to a closed socket fails before the response counts as destroyed.
+      response.write(chunk, (error) => error || write());
     };
     write();
   });

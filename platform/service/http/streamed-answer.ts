@@ -61,7 +61,12 @@ export async function sendStream(
         response.end();
         break;
       }
-      await unlessClosed(new Promise<void>((resolve) => void response.write(next.value, () => resolve())));
+      const failure = await unlessClosed(new Promise((resolve) => void response.write(next.value, resolve)));
+      // On Node 26, writes to a closed socket fail without a turn of the event loop, so "close" would never be emitted.
+      if (failure instanceof Error) {
+        response.destroy();
+        break;
+      }
     }
     await parts.return?.();
   } catch (error) {
