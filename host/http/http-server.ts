@@ -12,7 +12,7 @@ import { chooseProtocol, readFirstBytes } from "./first-bytes.ts";
 import { type HttpHandler, type HttpServerLimits, requestsPerConnectionMax } from "./http-limits.ts";
 import type { Http2Connection } from "./http2-connection.ts";
 import { type PortChannel, receivePort } from "./port-channel.ts";
-import { refusableUpgrade, withoutUpgrade } from "./upgraded.ts";
+import { isForWebSocket, refusableUpgrade, withoutUpgrade } from "./upgraded.ts";
 
 export { type HttpHandler, type HttpServerLimits, restMsMax } from "./http-limits.ts";
 
@@ -88,6 +88,11 @@ export class HttpServer {
   constructor(limits: HttpServerLimits, handler: HttpHandler) {
     this.limits = limits;
     this.handler = handler;
+    // Node 26 reads the body of a request that it has taken for an upgrade, which `withoutUpgrade` then cannot parse again. Node 20 ignores this option.
+    const upgradeChoice = {
+      shouldUpgradeCallback: (request: IncomingMessage) =>
+        this.server.listenerCount("upgrade") > 0 && isForWebSocket(request),
+    };
     this.server = createServer({
       headersTimeout: limits.headersMsMax,
       // There is no time limit for a whole request, because a streamed one may take hours. The code that reads a request's body must limit the time for it.
@@ -95,6 +100,7 @@ export class HttpServer {
       keepAliveTimeout: limits.idleMsMax,
       maxHeaderSize: limits.headerBytesMax,
       connectionsCheckingInterval: slowPeerCheckMs,
+      ...upgradeChoice,
     });
     this.server.maxRequestsPerSocket = requestsPerConnectionMax;
     this.server.timeout = limits.unreadMsMax;
@@ -224,8 +230,8 @@ export class HttpServer {
   private acceptUpgrades(): void {
     if (this.server.listenerCount("upgrade") > 0) return;
     this.server.on("upgrade", (request: IncomingMessage, socket: Socket, first: Buffer) => {
-      const { "sec-websocket-protocol": protocols = "", upgrade } = request.headers;
-      if (upgrade?.toLowerCase() !== "websocket") return withoutUpgrade(this.server, request, socket, first);
+      const { "sec-websocket-protocol": protocols = "" } = request.headers;
+      if (!isForWebSocket(request)) return withoutUpgrade(this.server, request, socket, first);
       const isOther = this.other !== null && protocols.split(/ *, */).includes(this.other.webSocketProtocol);
       if (isOther && !this.isStopping) this.openOther!(request, socket, first);
       else if (!isOther && this.upgradeHandler !== null)

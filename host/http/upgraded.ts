@@ -32,6 +32,8 @@ export function takeUpgrade(
   return { socket, first };
 }
 
+export const isForWebSocket = ({ headers }: IncomingMessage): boolean => headers.upgrade?.toLowerCase() === "websocket";
+
 /**
  * Handles a request for a protocol that the server does not have as an ordinary HTTP request. Some HTTP clients, such as Java's, ask for HTTP/2 with their
  * first request, and go on with HTTP/1.1 if the server ignores that. The request is parsed once more, because Node.js has stopped reading its body.

@@ -22,6 +22,7 @@ test("Node's server takes more posts than may run at once, and each gets its own
     expect(responses).toEqual(bodies.map((body) => `/echo text/plain ${body}`));
   } finally {
     posts?.close();
-    await once(server.close(), "close");
+    server.close();
+    await once(server, "close");
   }
 });
