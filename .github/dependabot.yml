@@ -11,6 +11,11 @@ updates:
         exclude-patterns: [hyparquet-writer]
     ignore:
       - dependency-name: light-my-request
+      - dependency-name: hyparquet
+      - { dependency-name: commander, update-types: ["version-update:semver-major"] }
+      - { dependency-name: fast-check, update-types: ["version-update:semver-major"] }
+      - { dependency-name: mongodb, update-types: ["version-update:semver-major"] }
+      - { dependency-name: "@nestjs/*", update-types: ["version-update:semver-major"] }
       - { dependency-name: vitest, update-types: ["version-update:semver-major"] }
       - { dependency-name: "@vitest/*", update-types: ["version-update:semver-major"] }
       - { dependency-name: "@types/node", update-types: ["version-update:semver-major"] }

@@ -35,7 +35,7 @@ export function comparePieces(one: Piece, other: Piece): number {
   const { bytes: otherBytes, start: otherStart } = other;
   const length = one.end - start;
   const otherLength = other.end - otherStart;
-  const common = length < otherLength ? length : otherLength;
+  const common = Math.min(length, otherLength);
   for (let at = 0; at < common; at++) {
     const difference = bytes[start + at]! - otherBytes[otherStart + at]!;
     if (difference !== 0) return difference;

@@ -117,6 +117,7 @@ export class ReplicationStream {
   sendStatus(wantsAnswer: boolean, doneLsn = this.#doneLsn): void {
     const status = Buffer.alloc(34);
     status.write("r", 0);
+    // biome-ignore lint/complexity/useMathMinMax: Math.max takes no bigint.
     status.writeBigInt64BE(this.#receivedLsn > this.#doneLsn ? this.#receivedLsn : this.#doneLsn, 1);
     status.writeBigInt64BE(doneLsn, 9);
     status.writeBigInt64BE(doneLsn, 17);

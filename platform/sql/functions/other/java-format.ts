@@ -68,7 +68,7 @@ const isWholeType = (type: SqlType): boolean =>
 function plainText(value: Value, type: SqlType): string {
   if (isCharacter(type) || isWholeType(type) || type.kind === "BOOLEAN") return String(value);
   if (type.kind !== "TIMESTAMP" && type.kind !== "TIMESTAMP_LTZ") return printerOf(type, { zone: utc })(value);
-  const text = timestampText(value as Whole, 9 >= type.precision ? type.precision : 9).replace(" ", "T");
+  const text = timestampText(value as Whole, Math.min(type.precision, 9)).replace(" ", "T");
   const { ms, nanos } = momentOf(value as Whole, type.precision);
   const [seconds = "", fraction = ""] = text.split(".");
   if (nanos === 0 && ms % 60_000 === 0) return seconds.slice(0, -":00".length);
