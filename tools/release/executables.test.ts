@@ -11,7 +11,7 @@ test("a machine with only Node.js names what it leaves out", () => {
   expect(planOf({}, { canSign: false, hasMaven: false })).toEqual({
     targets: ["linux-x64", "linux-arm64", "windows-x64", "windows-arm64"],
     hasMaven: false,
-    omissions: [expect.stringContaining("install Java 17 and Maven"), expect.stringContaining("macOS was omitted")],
+    omissions: [expect.stringContaining("install Java 25 and Maven"), expect.stringContaining("macOS was omitted")],
   });
 });
 

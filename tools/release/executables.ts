@@ -36,7 +36,7 @@ const installedTools = () => ({
 
 /** A target that the flags name is never omitted: its build fails instead. */
 export function planOf(flags: ReleaseFlags, { canSign, hasMaven } = installedTools()): Plan {
-  const omissions = hasMaven ? [] : ["The Maven files were omitted: install Java 17 and Maven."];
+  const omissions = hasMaven ? [] : ["The Maven files were omitted: install Java 25 and Maven."];
   if (canSign || flags.target !== undefined || flags.executables !== undefined)
     return { targets: parseTargets(flags.target ?? targets), hasMaven, omissions };
   return {
