@@ -24,8 +24,8 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - { system: macos-latest, node: "24" }
-          - { system: windows-latest, node: "24" }
+          - { system: macos-latest, node: "26" }
+          - { system: windows-latest, node: "26" }
           - { system: ubuntu-latest, node: "20.19.0" }
     runs-on: ${{ matrix.system }}
     timeout-minutes: 20

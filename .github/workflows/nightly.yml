@@ -16,7 +16,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: 24
+          node-version: 26
       - id: list
         run: echo "runs=$(.ci/run list)" >> "$GITHUB_OUTPUT"
   run:

@@ -16,7 +16,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: ${{ inputs.minutes }}
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --init --cap-add SYS_ADMIN --cap-add NET_ADMIN --security-opt apparmor=unconfined
     steps:
       - uses: actions/checkout@v4
@@ -26,14 +26,20 @@ jobs:
       - run: |
           git config --global --add safe.directory '*'
           apt-get update -q
-          apt-get install -y -q --no-install-recommends openjdk-17-jdk-headless maven python3-venv iproute2
+          apt-get install -y -q --no-install-recommends iproute2
       - uses: actions/setup-go@v5
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           cache: false
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
+      # Debian's versions of these are too old. conda-forge's Maven is too, so it only fetches the newer one.
+      - run: |
+          micromamba create -y -p /opt/toolchain -c conda-forge openjdk=25 maven python=3.15
+          PATH=/opt/toolchain/bin:$PATH mvn -q -B dependency:unpack -DoutputDirectory=/opt \
+            -Dartifact=org.apache.maven:apache-maven:3.10.3:tar.gz:bin
+          printf '%s\n' /opt/toolchain/bin /opt/apache-maven-3.10.3/bin >> "$GITHUB_PATH"
       - run: .ci/run ${{ inputs.arguments }}
         env:
           CI_BASE: ${{ github.event.pull_request.base.sha || github.event.before }}

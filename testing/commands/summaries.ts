@@ -18,7 +18,7 @@ export const checkSummaries: Readonly<Record<string, string>> = {
   migrations: "real databases get random DDL and DML, and each copy is equal or has a notice",
   mutants: "small changes to a folder that no test notices",
   packages: "the packed packages work with Jest, webpack and vite",
-  installs: "a user who is not root installs from the tarballs and from a git URL, on Node 20, 22 and 24",
+  installs: "a user who is not root installs from the tarballs and from a git URL, on Node 20, 22, 24 and 26",
   properties: "the property and model tests on another seed",
   "query-faults": "ksqlDB queries get failing records, pauses, recreated topics, replacements and kills",
   released: "the current build opens what the releases stored",

@@ -60,12 +60,12 @@ export const longRuns: readonly LongRun[] = [
     slice: check("soak"),
   },
   {
-    name: "newer-node",
+    name: "older-node",
     folders: ["host"],
     sources: ["testing/commands/ci/on-node.ts"],
     isForRelease: true,
-    full: [22, 24].map((major) => onNode(major, `${ofNode} ${overSockets}`)).join(" && "),
-    slice: onNode(24, ofNode),
+    full: [20, 22, 24].map((major) => onNode(major, `${ofNode} ${overSockets}`)).join(" && "),
+    slice: onNode(20, `${ofNode} ${overSockets}`),
   },
   {
     name: "packages",
@@ -111,7 +111,7 @@ export const longRuns: readonly LongRun[] = [
     sources: ["testing/commands/installs"],
     isForRelease: true,
     full: check("installs"),
-    slice: check("installs --node 24 --from git"),
+    slice: check("installs --node 26 --from git"),
   },
   {
     name: "groups",

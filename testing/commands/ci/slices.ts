@@ -14,13 +14,13 @@ const mixedTools = "mixed-delayed kafka-tools-cluster";
 
 /** By the name of the long run. */
 export const furtherSlices: Readonly<Record<string, readonly Slice[]>> = {
-  "newer-node": [
+  "older-node": [
     ["node-22", onNode(22, `${ofNode} ${overSockets}`)],
-    ["node-24-sockets", onNode(24, overSockets)],
+    ["node-24", onNode(24, `${ofNode} ${overSockets}`)],
   ],
   installs: [
     ["installs-tarballs", check("installs --from tarballs")],
-    ["installs-git", check("installs --node 20 --node 22 --from git")],
+    ["installs-git", check("installs --node 20 --node 22 --node 24 --from git")],
   ],
   wine: [["wine-tests", check("machines wine-tests")]],
   machines: [

@@ -1,5 +1,5 @@
 // npm run check -- installs: installs Blumfeld as a user who is not root, from the tarballs and from a git URL, on Node
-// 20, 22 and 24. Each installation must embed a broker, run all services, serve the console's page and return a record.
+// 20, 22, 24 and 26. Each installation must embed a broker, run all services, serve the console's page and return a record.
 // Root runs this as the user `nobody`.
 import { execFileSync } from "node:child_process";
 import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
@@ -13,13 +13,13 @@ import { fetchFromConda } from "../compat/runner/conda.ts";
 import { mustRun } from "../compat/runner/process.ts";
 
 const usage = `npm run check -- installs [options]
-  --node MAJOR          a version of Node, which conda-forge supplies; may be repeated (default 20, 22 and 24)
+  --node MAJOR          a version of Node, which conda-forge supplies; may be repeated (default 20, 22, 24 and 26)
   --from SOURCE         tarballs, or git for the last commit; may be repeated (default both)
   --packages DIRECTORY  the output of \`npm run package\`, which is otherwise made again
 `;
 const { values } = readCommandLine(usage, {
   options: {
-    node: { type: "string", multiple: true, default: ["20", "22", "24"] },
+    node: { type: "string", multiple: true, default: ["20", "22", "24", "26"] },
     from: { type: "string", multiple: true, default: ["tarballs", "git"] },
     packages: { type: "string" },
   },

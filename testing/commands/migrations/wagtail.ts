@@ -1,11 +1,13 @@
 // Applies the real migrations of Wagtail to a database that `blum lake add --database` captures, while the application
 // writes and the lake is read. At the end, `blum verify` compares all values, and DuckDB counts the rows.
+
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { eventually } from "../../support/waiting.ts";
 import { databasePassword } from "../compat/connect/databases.ts";
-import { cached, projectDir, requireTool } from "../compat/runner/cache.ts";
+import { projectDir } from "../compat/runner/cache.ts";
 import { mustRun } from "../compat/runner/process.ts";
+import { pythonEnvironment } from "../compat/runner/python.ts";
 import { Application } from "./application.ts";
 import { lakeRowsOf } from "./copies.ts";
 import { CopyReader } from "./copy-reader.ts";
@@ -16,19 +18,11 @@ import { openSource } from "./sources.ts";
 import { connectTo } from "./sql-client.ts";
 import { applicationName, Waits } from "./waits.ts";
 
-const packages = ["wagtail==8.1.1", "django==5.2.20", "psycopg[binary]==3.3.11"];
+const packages = ["wagtail==8.1.1", "django==6.1.4", "psycopg[binary]==3.3.11"];
 const patiently = { timeout: 300_000, interval: 3000 };
 
 /** Returns the folder of its programs. */
-async function fetchWagtail(): Promise<string> {
-  const folder = await cached("wagtail", packages.join(), async (target) => {
-    await requireTool("python3", ["--version"], "it runs Wagtail's migrations");
-    await mustRun("python3", ["-m", "venv", join(target, "venv")]);
-    const flags = ["-q", "--no-compile", "--only-binary", ":all:"];
-    await mustRun(join(target, "venv", "bin", "pip"), ["install", ...flags, ...packages]);
-  });
-  return join(folder, "venv", "bin");
-}
+const fetchWagtail = (): Promise<string> => pythonEnvironment("wagtail", packages);
 
 /** Creates Wagtail's starter project. Returns a function that migrates it, and resolves with Django's output. */
 async function createProject(folder: string, url: URL): Promise<() => Promise<string>> {

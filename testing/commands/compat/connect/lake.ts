@@ -1,12 +1,14 @@
 // Starts an S3 server, SeaweedFS from conda-forge, with new data in a temporary folder, on loopback. A test may kill it and start it again.
+
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { S3Objects } from "@blumfeld/host/remote";
-import { cached, compatDir, requireTool } from "../runner/cache.ts";
+import { compatDir } from "../runner/cache.ts";
 import { fetchFromConda } from "../runner/conda.ts";
 import { freePort, mustRun, type Service, startService } from "../runner/process.ts";
+import { pythonFor } from "../runner/python.ts";
 
 const keys = { accessKeyId: "key", secretAccessKey: "secret" };
 const bucket = "lake";
@@ -25,15 +27,8 @@ export interface LakeServer extends AsyncDisposable {
 export const fetchSeaweed = async (): Promise<string> => join(await fetchFromConda("seaweedfs", "seaweedfs"), "weed");
 
 /** Returns the path of a Python that has readers of Avro and Parquet. */
-export async function fetchLakeReaders(): Promise<string> {
-  const requirements = join(compatDir, "connect", "lake-requirements.txt");
-  const folder = await cached("lake-venv", readFileSync(requirements, "utf8"), async (target) => {
-    await requireTool("python3", ["--version"], "its libraries read the Avro and Parquet files");
-    await mustRun("python3", ["-m", "venv", join(target, "venv")]);
-    await mustRun(join(target, "venv", "bin", "pip"), ["install", "-q", "--only-binary", ":all:", "-r", requirements]);
-  });
-  return join(folder, "venv", "bin", "python");
-}
+export const fetchLakeReaders = (): Promise<string> =>
+  pythonFor("lake-venv", join(compatDir, "connect", "lake-requirements.txt"));
 
 export async function startLake(parent = tmpdir()): Promise<LakeServer> {
   const weed = await fetchSeaweed();
@@ -83,7 +78,7 @@ export async function startLake(parent = tmpdir()): Promise<LakeServer> {
     start,
     async read(prefix) {
       const found = new Map<string, Buffer>();
-      for (let after: string | null = null; ; ) {
+      for (let after: string | null = null; ;) {
         const listed = await objects.list(prefix, after);
         if (listed.length === 0) return found;
         for (const { key } of listed) {

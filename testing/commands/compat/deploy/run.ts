@@ -1,12 +1,14 @@
 // npm run check -- compat deploy: checks the files of deploy/ with the real tools, and runs them under a real
 // Docker, Kubernetes and systemd, on the machine of machine/machine.sh.
+
 import { readdirSync } from "node:fs";
 import { delimiter, join } from "node:path";
-import { cached, requireTool } from "../runner/cache.ts";
+import { cached } from "../runner/cache.ts";
 import { type Check, judge } from "../runner/checks.ts";
 import { fetchFromConda } from "../runner/conda.ts";
 import { requireProgram } from "../runner/debian.ts";
 import { mustRun, run } from "../runner/process.ts";
+import { pythonEnvironment } from "../runner/python.ts";
 import type { ClientReport } from "../runner/report.ts";
 import { runTests } from "../runner/vitest.ts";
 import { machineDir, withMachine } from "./machine/machine.ts";
@@ -32,14 +34,7 @@ const runsOnHost = [deployFilesRun, "deploy-release"];
 /** Each release of this package from PyPI has the schemas of all Kubernetes versions. */
 const validator = "kubernetes-validate==1.37.0";
 
-async function fetchValidator(): Promise<string> {
-  const folder = await cached("kubernetes-validate", validator, async (target) => {
-    await requireTool("python3", ["-m", "venv", "--help"], "Python 3 with venv is needed (Debian: python3-venv)");
-    await mustRun("python3", ["-m", "venv", join(target, "venv")]);
-    await mustRun(join(target, "venv", "bin", "pip"), ["install", "-q", "--only-binary", ":all:", validator]);
-  });
-  return join(folder, "venv", "bin");
-}
+const fetchValidator = (): Promise<string> => pythonEnvironment("kubernetes-validate", [validator]);
 
 /** Unpacks Debian's package, because installing it would start a server. */
 async function fetchPrometheus(): Promise<string> {

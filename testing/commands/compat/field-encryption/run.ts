@@ -1,5 +1,6 @@
 // npm run check -- compat field-encryption: Confluent's Python client reads the fields that our serdes have encrypted, and the
 // reverse, in every format and algorithm, with and without rotation. Each side creates the data keys of its own topics.
+
 import { deepStrictEqual, ok } from "node:assert";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -8,9 +9,10 @@ import { startRegistry } from "@blumfeld/registry";
 import { RegistryClient } from "@blumfeld/registry/client";
 import { encrypting, taggedFormats } from "@blumfeld/registry/test-support/tagged-schemas.ts";
 import { startTarget, type Target } from "../runner/broker.ts";
-import { cached, compatDir } from "../runner/cache.ts";
+import { compatDir } from "../runner/cache.ts";
 import { type Check, judge, parseChecks } from "../runner/checks.ts";
-import { mustRun, run } from "../runner/process.ts";
+import { run } from "../runner/process.ts";
+import { pythonFor } from "../runner/python.ts";
 import type { ClientReport } from "../runner/report.ts";
 
 export const fieldEncryptionRun = "field-encryption";
@@ -84,11 +86,7 @@ export async function runFieldEncryption(options: {
   readonly say: (line: string) => void;
 }): Promise<ClientReport> {
   const startedMs = performance.now();
-  const requirements = join(folder, "requirements.txt");
-  const python = await cached("field-encryption-venv", readFileSync(requirements, "utf8"), async (target) => {
-    await mustRun("python3", ["-m", "venv", join(target, "venv")]);
-    await mustRun(join(target, "venv", "bin", "pip"), ["install", "-q", "--prefer-binary", "-r", requirements]);
-  });
+  const python = await pythonFor("field-encryption-venv", join(folder, "requirements.txt"));
   const workDir = mkdtempSync(join(tmpdir(), "blumfeld-field-encryption-"));
   const broker = await startTarget(options.target, join(workDir, "data"), { "group.initial.rebalance.delay.ms": 0 });
   const checks: Check[] = [];
@@ -97,7 +95,7 @@ export async function runFieldEncryption(options: {
     const registry = new RegistryClient({ url: server.url, keys: { secret } });
     const file = join(workDir, "cases.json");
     writeFileSync(file, JSON.stringify(await writeCases(registry)));
-    const result = await run(join(python, "venv", "bin", "python"), [join(folder, "main.py"), server.url, file], {
+    const result = await run(python, [join(folder, "main.py"), server.url, file], {
       env: { LOCAL_SECRET: secret },
       deadlineMs: 180_000,
     });

@@ -5,6 +5,6 @@ import { npmProgram } from "../runner/npm.ts";
 import type { Kdc } from "./kdc.ts";
 
 export async function programEnv(kdc: Kdc): Promise<Readonly<Record<string, string>>> {
-  const native = await npmProgram("gssapi", { koffi: "3.3.4" });
+  const native = await npmProgram("gssapi", { koffi: "3.5.1" });
   return { ...kdc.env, NODE_PATH: join(native, "node_modules") };
 }

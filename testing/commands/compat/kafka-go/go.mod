@@ -1,6 +1,6 @@
 module blumfeld.test/compat/kafka-go
 
-go 1.26.0
+go 1.27.0
 
 require (
 	blumfeld.test/compat v0.0.0

@@ -1,12 +1,14 @@
 // Installs the clients of other projects, and runs the programs that use them.
+
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { startKsql } from "@blumfeld/ksql";
 import { passwordOf, startSecuredCluster } from "../../../support/service/secured-cluster.ts";
-import { cached, compatDir } from "../runner/cache.ts";
+import { compatDir } from "../runner/cache.ts";
 import { parseChecks } from "../runner/checks.ts";
 import { npmProgram } from "../runner/npm.ts";
-import { mustRun, run } from "../runner/process.ts";
+import { run } from "../runner/process.ts";
+import { pythonFor } from "../runner/python.ts";
 import type { Checklist } from "./checklist.ts";
 
 const folder = join(compatDir, "ksql");
@@ -50,11 +52,4 @@ export async function checkClients(
   }
 }
 
-async function fetchPython(): Promise<string> {
-  const requirements = join(folder, "requirements.txt");
-  const installed = await cached("ksql-venv", readFileSync(requirements, "utf8"), async (target) => {
-    await mustRun("python3", ["-m", "venv", join(target, "venv")]);
-    await mustRun(join(target, "venv", "bin", "pip"), ["install", "-q", "--only-binary", ":all:", "-r", requirements]);
-  });
-  return join(installed, "venv", "bin", "python");
-}
+const fetchPython = (): Promise<string> => pythonFor("ksql-venv", join(folder, "requirements.txt"));

@@ -6,24 +6,22 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import type { LakeServer } from "../connect/lake.ts";
 import { compatDir } from "../runner/cache.ts";
+import { fetchJava17 } from "../runner/java.ts";
 import { fetchArtifacts } from "../runner/kafka.ts";
-import { pythonEnvironment } from "../runner/python.ts";
+import { environmentFor } from "../runner/python.ts";
 
 export const icebergVersion = "1.12.0";
 export type Reader = "duckdb" | "pyiceberg" | "spark" | "clickhouse";
 type Store = Readonly<Record<string, string>>;
 
-/** DuckDB's extensions come from packages, so that a test downloads nothing. They need its exact version. */
-const light = [
-  "pyiceberg[pyarrow]==0.12.0",
-  "pytz",
-  ...["", "-extension-iceberg", "-extension-avro", "-extension-httpfs"].map((name) => `duckdb${name}==1.5.5`),
-];
+/** Iceberg has no runtime for a later Spark. This one does not support Java 25. */
+const engines = ["pyspark==4.1.4", "chdb==4.6.0"];
 
 /** Returns the path of a Python that has the readers. */
 export async function fetchTableReaders(hasEngines = false): Promise<string> {
-  const packages = hasEngines ? [...light, "pyspark==4.1.4", "chdb==4.5.1"] : light;
-  return join(await pythonEnvironment(hasEngines ? "iceberg-engines" : "iceberg-readers", packages), "python");
+  const name = hasEngines ? "iceberg-engines" : "iceberg-readers";
+  const requirements = join(compatDir, "lake", "requirements.txt");
+  return join(await environmentFor(name, requirements, hasEngines ? engines : []), "python");
 }
 
 export const fetchSparkJars = (): Promise<string> =>
@@ -50,6 +48,7 @@ export async function startReaders(url: string, store: Store = {}, hasEngines = 
     ...process.env,
     TZ: "UTC",
     ICEBERG_JARS: jars,
+    ...(hasEngines && { JAVA_HOME: join(await fetchJava17(), "..", "lib", "jvm") }),
     SPARK_LOCAL_IP: "127.0.0.1",
     AWS_EC2_METADATA_DISABLED: "true",
   };

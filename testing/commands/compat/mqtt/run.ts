@@ -1,14 +1,16 @@
 // npm run check -- compat mqtt: tests Blumfeld's MQTT gateway with MQTT clients of other projects: Mosquitto's commands, Paho for Python, and MQTT.js.
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { startMqtt } from "@blumfeld/mqtt";
 import { startTarget, type Target } from "../runner/broker.ts";
-import { cached, compatDir } from "../runner/cache.ts";
+import { compatDir } from "../runner/cache.ts";
 import { type Check, judge, parseChecks } from "../runner/checks.ts";
 import { npmProgram } from "../runner/npm.ts";
 import { mustRun, run } from "../runner/process.ts";
+import { pythonFor } from "../runner/python.ts";
 import type { ClientReport } from "../runner/report.ts";
 import { killChecks } from "./kills.ts";
 import { fetchMosquitto, type Mosquitto } from "./mosquitto.ts";
@@ -25,7 +27,7 @@ export async function runMqtt(options: {
   const startedMs = performance.now();
   const mosquitto = await fetchMosquitto();
   const python = await fetchPaho();
-  const js = await npmProgram(mqttRun, { mqtt: "5.15.2" });
+  const js = await npmProgram(mqttRun, { mqtt: "5.18.1" });
   const workDir = mkdtempSync(join(tmpdir(), "blumfeld-mqtt-"));
   const broker = await startTarget(options.target, join(workDir, "data"), { "group.initial.rebalance.delay.ms": 0 });
   const checks: Check[] = [];
@@ -34,7 +36,7 @@ export async function runMqtt(options: {
     const { port } = new URL(gateway.url);
     checks.push(...(await mosquittoChecks(mosquitto, port)));
     const programs = [
-      { name: "paho", command: join(python, "venv", "bin", "python"), args: [join(folder, "main.py"), port] },
+      { name: "paho", command: python, args: [join(folder, "main.py"), port] },
       { name: "mqtt.js", command: process.execPath, args: ["main.mjs", port], cwd: js },
     ];
     for (const { args, name, ...program } of programs) {
@@ -50,14 +52,7 @@ export async function runMqtt(options: {
   return { client: mqttRun, outcomes: judge(checks, []), seconds: (performance.now() - startedMs) / 1000 };
 }
 
-function fetchPaho(): Promise<string> {
-  const requirements = join(folder, "requirements.txt");
-  return cached("paho-venv", readFileSync(requirements, "utf8"), async (target) => {
-    await mustRun("python3", ["-m", "venv", join(target, "venv")]);
-    const quiet = ["install", "-q", "--only-binary", ":all:", "-r", requirements];
-    await mustRun(join(target, "venv", "bin", "pip"), quiet);
-  });
-}
+const fetchPaho = (): Promise<string> => pythonFor("paho-venv", join(folder, "requirements.txt"));
 
 async function mosquittoChecks({ publish, subscribe }: Mosquitto, port: string): Promise<Check[]> {
   const checks: Check[] = [];

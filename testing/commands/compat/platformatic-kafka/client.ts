@@ -5,7 +5,7 @@ import { dirname, join } from "node:path";
 import { allCodecs, type CompatClient } from "../runner/client.ts";
 import { npmProgram } from "../runner/npm.ts";
 
-const nodeVersion = "24.9.0";
+const nodeVersion = "26.15.1";
 
 function isNewEnough(): boolean {
   const [major = 0, minor = 0] = process.versions.node.split(".").map(Number);
@@ -23,7 +23,7 @@ export const client: CompatClient = {
     const own = isNewEnough();
     const nodePackage = `node-linux-${process.arch}`;
     const dir = await npmProgram("platformatic-kafka", {
-      "@platformatic/kafka": "2.12.1",
+      "@platformatic/kafka": "2.20.0",
       ...(own ? {} : { [nodePackage]: nodeVersion }),
     });
     const node = own ? process.execPath : join(dir, "node_modules", nodePackage, "bin", "node");

@@ -1,15 +1,17 @@
 // npm run check -- compat registry: tests Blumfeld's Schema Registry with registry clients of other projects. Each
 // writes topics in its formats, then each reads all of them.
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { startRegistry } from "@blumfeld/registry";
 import { startTarget, type Target } from "../runner/broker.ts";
-import { cached, compatDir } from "../runner/cache.ts";
+import { compatDir } from "../runner/cache.ts";
 import { type Check, judge, parseChecks } from "../runner/checks.ts";
 import { fetchArtifacts, fetchKafkaJars, javaCommand } from "../runner/kafka.ts";
 import { npmProgram } from "../runner/npm.ts";
-import { mustRun, run } from "../runner/process.ts";
+import { run } from "../runner/process.ts";
+import { pythonFor } from "../runner/python.ts";
 import type { ClientReport } from "../runner/report.ts";
 
 export const registryRun = "registry";
@@ -29,15 +31,10 @@ interface RegistryClient {
 }
 
 async function prepareClients(): Promise<RegistryClient[]> {
-  const requirements = join(folder, "requirements.txt");
-  const python = await cached("registry-venv", readFileSync(requirements, "utf8"), async (target) => {
-    await mustRun("python3", ["-m", "venv", join(target, "venv")]);
-    const quiet = ["install", "-q", "--only-binary", ":all:", "-r", requirements];
-    await mustRun(join(target, "venv", "bin", "pip"), quiet);
-  });
+  const python = await pythonFor("registry-venv", join(folder, "requirements.txt"));
   const js = await npmProgram(registryRun, {
     kafkajs: "2.2.4",
-    "@kafkajs/confluent-schema-registry": "3.9.0",
+    "@kafkajs/confluent-schema-registry": "4.1.0",
     "@confluentinc/schemaregistry": "1.10.1",
   });
   const all = ["avro", "json", "protobuf"];
@@ -49,7 +46,7 @@ async function prepareClients(): Promise<RegistryClient[]> {
       name: "python",
       formats: all,
       reads: all,
-      command: join(python, "venv", "bin", "python"),
+      command: python,
       args: [join(folder, "main.py")],
     },
     { name: "kafkajs", ...inNode, formats: ofKafkaJs, reads: ofKafkaJs, args: ["main.mjs", "kafkajs"] },

@@ -1,6 +1,7 @@
 // npm run check -- compat rest: tests the REST proxy with what people use instead of a Kafka client: curl, Python's
 // requests, a client made by a code generator, and a browser.
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+
+import { mkdtempSync, rmSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
@@ -9,10 +10,11 @@ import { Admin, Consumer } from "@blumfeld/client";
 import { startRegistry } from "@blumfeld/registry";
 import { startRestProxy } from "@blumfeld/rest-proxy";
 import { startTarget, type Target } from "../runner/broker.ts";
-import { cached, compatDir } from "../runner/cache.ts";
+import { compatDir } from "../runner/cache.ts";
 import { type Check, judge, parseChecks } from "../runner/checks.ts";
 import { requireProgram } from "../runner/debian.ts";
-import { mustRun, run } from "../runner/process.ts";
+import { run } from "../runner/process.ts";
+import { pythonFor } from "../runner/python.ts";
 import type { ClientReport } from "../runner/report.ts";
 import { browserChecks } from "./browser.ts";
 
@@ -21,14 +23,7 @@ const folder = join(compatDir, restRun);
 const programMsMax = 180_000;
 
 /** Returns the path of a Python that has the packages of requirements.txt. */
-async function preparePython(): Promise<string> {
-  const requirements = join(folder, "requirements.txt");
-  const target = await cached("rest-venv", readFileSync(requirements, "utf8"), async (made) => {
-    await mustRun("python3", ["-m", "venv", join(made, "venv")]);
-    await mustRun(join(made, "venv", "bin", "pip"), ["install", "-q", "--only-binary", ":all:", "-r", requirements]);
-  });
-  return join(target, "venv", "bin", "python");
-}
+const preparePython = (): Promise<string> => pythonFor("rest-venv", join(folder, "requirements.txt"));
 
 /** Checks that the records of million.mjs are in the topic in the order in which they were sent. */
 async function inOrder(bootstrapServers: string): Promise<Check> {

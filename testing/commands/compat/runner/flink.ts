@@ -3,7 +3,8 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { cached, compatDir } from "./cache.ts";
 import type { Program } from "./client.ts";
-import { fetchArtifacts, javaCommand } from "./kafka.ts";
+import { fetchJava17 } from "./java.ts";
+import { fetchArtifacts } from "./kafka.ts";
 import { mustRun } from "./process.ts";
 
 export const flinkVersion = "2.3.0";
@@ -27,6 +28,7 @@ export const flinkSessionProgram = (heapMegabytes: number): Promise<Program> =>
 
 async function programOf(mainClass: string, heapMegabytes: number): Promise<Program> {
   const jars = await fetchArtifacts(`flink-${flinkVersion}`, flinkArtifacts);
+  const jdk = await fetchJava17();
   const path = readdirSync(jars)
     .map((name) => join(jars, name))
     .join(":");
@@ -34,10 +36,13 @@ async function programOf(mainClass: string, heapMegabytes: number): Promise<Prog
   const sources = readdirSync(folder).map((name) => join(folder, name));
   const recipe = [flinkVersion, ...sources.map((source) => readFileSync(source, "utf8"))].join("\n");
   const classes = await cached("flink-classes", recipe, async (target) => {
-    await mustRun(javaCommand("javac"), ["-cp", path, "-d", target, ...sources]);
+    await mustRun(join(jdk, "javac"), ["-cp", path, "-d", target, ...sources]);
   });
   const open = ["java.util", "java.lang", "java.util.concurrent"].map(
     (name) => `--add-opens=java.base/${name}=ALL-UNNAMED`,
   );
-  return { command: javaCommand(), args: [`-Xmx${heapMegabytes}m`, ...open, "-cp", `${classes}:${path}`, mainClass] };
+  return {
+    command: join(jdk, "java"),
+    args: [`-Xmx${heapMegabytes}m`, ...open, "-cp", `${classes}:${path}`, mainClass],
+  };
 }

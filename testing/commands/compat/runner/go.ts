@@ -15,11 +15,7 @@ export async function goProgram(folder: string): Promise<Program> {
     for (const name of names.sort()) hash.update(name).update(readFileSync(join(source, name)));
   }
   const built = await cached(`${folder}-program`, hash.digest("hex"), async (target) => {
-    await requireTool(
-      "go",
-      ["version"],
-      "Go 1.26 or newer is needed (https://go.dev/dl, or Debian: apt-get install golang)",
-    );
+    await requireTool("go", ["version"], "Go 1.27 or newer is needed (https://go.dev/dl)");
     const env = {
       GOMODCACHE: join(cacheDir, "go-modules"),
       GOCACHE: join(cacheDir, "go-build"),

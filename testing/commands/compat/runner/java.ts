@@ -4,8 +4,15 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { cached, compatDir, requireTool } from "./cache.ts";
 import type { Program } from "./client.ts";
+import { fetchFromConda } from "./conda.ts";
 import { fetchKafkaJars, fetchStreamsJars, javaCommand, kafkaVersion } from "./kafka.ts";
 import { mustRun } from "./process.ts";
+
+/**
+ * Returns the folder of the programs of Java 17, for the peers that do not support a newer one. Flink's answers also depend on it, because later versions
+ * print some doubles with other digits.
+ */
+export const fetchJava17 = (): Promise<string> => fetchFromConda("java-17", "openjdk=17");
 
 /**
  * Compiles the Java sources in these folders of testing/commands/compat, and returns the program that runs `mainClass`. The first folder gives the cache entry
@@ -27,11 +34,7 @@ export async function javaProgram(
   const hash = createHash("sha256").update(kafkaVersion);
   for (const source of sources) hash.update(readFileSync(source));
   const dir = await cached(`${folders[0]}-classes`, hash.digest("hex"), async (target) => {
-    await requireTool(
-      javaCommand("javac"),
-      ["-version"],
-      "a JDK 17 or newer is needed (Debian: apt-get install openjdk-17-jdk-headless)",
-    );
+    await requireTool(javaCommand("javac"), ["-version"], "a JDK 25 or newer is needed");
     await mustRun(javaCommand("javac"), [
       "-Xlint:-options",
       "-cp",

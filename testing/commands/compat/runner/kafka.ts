@@ -83,11 +83,7 @@ export type KafkaJars = {
 
 /** Fetches Kafka's jars (broker, tools, shell, logging) with Maven into the cache, once. */
 export async function fetchKafkaJars(version = kafkaVersion): Promise<KafkaJars> {
-  await requireTool(
-    javaCommand(),
-    ["-version"],
-    "Java 17 or newer is needed (Debian: apt-get install openjdk-17-jdk-headless)",
-  );
+  await requireTool(javaCommand(), ["-version"], "Java 25 or newer is needed");
   const libs = await fetchJars("kafka", ["kafka_2.13", "kafka-tools", "kafka-shell"], version);
   return {
     dir: libs,

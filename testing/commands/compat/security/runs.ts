@@ -52,7 +52,7 @@ export async function runSecurity(names: ReadonlySet<string>, options: SecurityO
 
 /** Starts the identity provider, which is npm's oidc-provider. Resolves with its address and process. */
 async function startIdentityProvider(): Promise<{ address: string; process: ChildProcess }> {
-  const dir = await npmProgram("security", { "oidc-provider": "8.8.1" });
+  const dir = await npmProgram("security", { "oidc-provider": "9.17.0" });
   const args = [join(dir, "identity-provider.mjs"), JSON.stringify(oauthClients)];
   const provider = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "pipe"] });
   let errors = "";

@@ -2,7 +2,7 @@
 // have the same types, send the same changes and leave the same rows, or refuse the query in the same stage.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { delimiter, join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { seededRandom } from "@blumfeld/core/base";
 import { differencesIn, type ExpressionCase } from "@blumfeld/sql/expressions/test-support/golden-expressions.ts";
@@ -12,6 +12,7 @@ import { runCase } from "@blumfeld/sql/plan/test-support/run-case.ts";
 import { goldenPath } from "../../../golden/index.ts";
 import { cacheDir } from "../runner/cache.ts";
 import { type Check, judge } from "../runner/checks.ts";
+import { fetchJava17 } from "../runner/java.ts";
 import { run } from "../runner/process.ts";
 import type { ClientReport } from "../runner/report.ts";
 import { Choices } from "./random/choices.ts";
@@ -64,7 +65,11 @@ async function answersOf(questions: readonly object[]): Promise<{ answers: reado
   const asked = join(work, "cases.jsonl");
   const answered = join(work, "answers.jsonl");
   writeFileSync(asked, questions.map((each) => `${JSON.stringify(each)}\n`).join(""));
-  const env = { FLINK_ORACLE_HOME: join(cacheDir, "flink-oracle"), PYTHONDONTWRITEBYTECODE: "1" };
+  const env = {
+    FLINK_ORACLE_HOME: join(cacheDir, "flink-oracle"),
+    PATH: `${await fetchJava17()}${delimiter}${process.env.PATH}`,
+    PYTHONDONTWRITEBYTECODE: "1",
+  };
   const program = goldenPath("tools/flink-oracle/run.py");
   const { output } = await run("python3", [program, "Oracle", asked, answered], {
     deadlineMs: minutesMax * 60_000,

@@ -1,9 +1,11 @@
 // An S3 server for tests: moto from PyPI, in an environment of its own. It keeps its objects in memory.
+
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { cached, compatDir, requireTool } from "../runner/cache.ts";
-import { freePort, mustRun, type Service, startService } from "../runner/process.ts";
+import { compatDir } from "../runner/cache.ts";
+import { freePort, type Service, startService } from "../runner/process.ts";
+import { pythonFor } from "../runner/python.ts";
 
 export interface S3Server {
   readonly endpoint: string;
@@ -13,31 +15,13 @@ export interface S3Server {
 const readyMsMax = 120_000;
 
 export async function startMoto(logFile: string): Promise<S3Server> {
-  const requirements = join(compatDir, "tier", "requirements.txt");
-  const environment = await cached("moto-venv", readFileSync(requirements, "utf8"), async (target) => {
-    await requireTool(
-      "python3",
-      ["-m", "venv", "--help"],
-      "Python 3 with venv is needed (Debian: apt-get install python3-venv)",
-    );
-    await mustRun("python3", ["-m", "venv", join(target, "venv")]);
-    await mustRun(join(target, "venv", "bin", "pip"), [
-      "install",
-      "-q",
-      "--no-compile",
-      "--only-binary",
-      ":all:",
-      "-r",
-      requirements,
-    ]);
-  });
+  const python = await pythonFor("moto-venv", join(compatDir, "tier", "requirements.txt"));
   const port = await freePort();
   const endpoint = `http://127.0.0.1:${port}`;
-  const service = startService(
-    join(environment, "venv", "bin", "python"),
-    ["-m", "moto.server", "-H", "127.0.0.1", "-p", `${port}`],
-    { cwd: compatDir, logFile },
-  );
+  const service = startService(python, ["-m", "moto.server", "-H", "127.0.0.1", "-p", `${port}`], {
+    cwd: compatDir,
+    logFile,
+  });
   for (const startedMs = performance.now(); ; await sleep(100)) {
     if (service.exitCode() !== undefined) throw new Error(`moto ended:\n${readFileSync(logFile, "utf8").slice(-2000)}`);
     if (performance.now() - startedMs > readyMsMax) throw new Error("moto does not answer");

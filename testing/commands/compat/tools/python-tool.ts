@@ -1,11 +1,11 @@
 // Installs and starts the Python tools that judge the services. Each has a folder here with a `requirements.txt`.
-import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { compatDir } from "../runner/cache.ts";
 import { hasOnlyLoopback } from "../runner/loopback.ts";
 import { type CommandOptions, mustRun, run } from "../runner/process.ts";
-import { pythonEnvironment } from "../runner/python.ts";
+import { environmentFor } from "../runner/python.ts";
 
 export const toolsDir = join(compatDir, "tools");
 
@@ -18,24 +18,9 @@ const withoutTelemetry = {
   AWS_EC2_METADATA_DISABLED: "true",
 };
 
-/** The packages of a tool. Throws unless each has an exact version. */
-export function requirementsOf(name: string): string[] {
-  const file = join(toolsDir, name, "requirements.txt");
-  const packages = readFileSync(file, "utf8")
-    .split("\n")
-    .map((line) => line.replace(/#.*/, "").trim())
-    .filter((line) => line !== "");
-  const unpinned = packages.find((line) => !line.includes("=="));
-  if (unpinned !== undefined) throw new Error(`${file}: pin ${unpinned} to a version with ==`);
-  return packages;
-}
-
-/** Returns the folder with the tool's programs. A tool that needs a certain Python has a file `.python-version`. */
-export function installTool(name: string): Promise<string> {
-  const file = join(toolsDir, name, ".python-version");
-  const version = existsSync(file) ? readFileSync(file, "utf8").trim() : undefined;
-  return pythonEnvironment(`tools-${name}`, requirementsOf(name), version);
-}
+/** Returns the folder with the tool's programs. */
+export const installTool = (name: string): Promise<string> =>
+  environmentFor(`tools-${name}`, join(toolsDir, name, "requirements.txt"));
 
 export type PythonTool = Awaited<ReturnType<typeof pythonTool>>;
 

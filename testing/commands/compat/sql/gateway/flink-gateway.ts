@@ -4,7 +4,8 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { cached, compatDir } from "../../runner/cache.ts";
 import { flinkVersion } from "../../runner/flink.ts";
-import { fetchArtifacts, javaCommand } from "../../runner/kafka.ts";
+import { fetchJava17 } from "../../runner/java.ts";
+import { fetchArtifacts } from "../../runner/kafka.ts";
 import { freePort, mustRun, startService } from "../../runner/process.ts";
 
 const artifacts = [
@@ -29,7 +30,7 @@ export async function javaArguments(): Promise<string[]> {
   const sources = ["FlinkGateway", "JdbcQueries"].map((name) => join(compatDir, "sql", "gateway", `${name}.java`));
   const recipe = [flinkVersion, ...sources.map((source) => readFileSync(source, "utf8"))].join("\n");
   const classes = await cached("flink-gateway-classes", recipe, async (target) => {
-    await mustRun(javaCommand("javac"), ["-proc:none", "-cp", jars, "-d", target, ...sources]);
+    await mustRun(join(await fetchJava17(), "javac"), ["-proc:none", "-cp", jars, "-d", target, ...sources]);
   });
   const open = ["java.util", "java.lang", "java.util.concurrent"].map(
     (name) => `--add-opens=java.base/${name}=ALL-UNNAMED`,
@@ -46,7 +47,7 @@ export async function startFlinkGateway(folder: string): Promise<FlinkGateway> {
   const clusterPort = await freePort();
   const logFile = join(folder, "flink-gateway.log");
   const args = [...java, `-Djava.io.tmpdir=${folder}`, "FlinkGateway", `${port}`, `${clusterPort}`, folder];
-  const service = startService(javaCommand(), args, { logFile });
+  const service = startService(join(await fetchJava17(), "java"), args, { logFile });
   const url = `http://127.0.0.1:${port}`;
   const deadlineMs = Date.now() + startMsMax;
   while (!(await isAnswering(url))) {
