@@ -15,7 +15,7 @@ function watched(coreCount = 4) {
   const watch = watchCore(use, { cpu, clock: { monotonicMs: () => times.nowMs }, timers: { after } });
   /** Lets time pass with a load that is given in cores, and returns what the broker then reports. */
   function pass(seconds: number, { idle = 3, running = 0, waiting = 0 }) {
-    for (const endMs = times.nowMs + seconds * 1000; times.nowMs < endMs; ) {
+    for (const endMs = times.nowMs + seconds * 1000; times.nowMs < endMs;) {
       const [delayMs, callback] = after.mock.lastCall!;
       times.nowMs += delayMs;
       times.runningMs += running * delayMs;

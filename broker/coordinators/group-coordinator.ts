@@ -30,8 +30,7 @@ import { GroupTopicsOfImage } from "./group-topics-source.ts";
 const followedPart = 2 / 3;
 
 export type GroupOutcome<Answer> =
-  | { readonly errorCode: number; readonly answer?: undefined }
-  | { readonly errorCode: 0; readonly answer: Answer };
+  { readonly errorCode: number; readonly answer?: undefined } | { readonly errorCode: 0; readonly answer: Answer };
 
 export class GroupCoordinator {
   readonly host: CoordinatorShards<GroupShard, GroupRecord, GroupTimer>;

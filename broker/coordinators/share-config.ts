@@ -8,9 +8,7 @@ import type { BrokerParts } from "../parts.ts";
 
 /** Where a group starts to read a partition from which it has not consumed anything. */
 export type ShareOffsetReset =
-  | { readonly kind: "earliest" }
-  | { readonly kind: "latest" }
-  | { readonly kind: "duration"; readonly ms: number };
+  { readonly kind: "earliest" } | { readonly kind: "latest" } | { readonly kind: "duration"; readonly ms: number };
 
 export interface DeadLetterTarget {
   readonly topic: string;

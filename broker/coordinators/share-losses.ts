@@ -95,7 +95,7 @@ export class ShareLosses {
     if (path === null) return;
     this.isSaving = true;
     try {
-      for (let saved = null; saved !== this.losses; ) {
+      for (let saved = null; saved !== this.losses;) {
         saved = this.losses;
         await this.file.replaceAsync(path, encodeSealed({ losses: saved }), () => true);
       }

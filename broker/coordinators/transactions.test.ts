@@ -170,7 +170,7 @@ async function produce(
 /** The values that a read_committed consumer gets: it skips the batches of the aborted transactions that each response lists. */
 async function committedValues(client: FixtureClient, partition: number): Promise<string[]> {
   const values: string[] = [];
-  for (let fetchOffset = 0; ; ) {
+  for (let fetchOffset = 0; ;) {
     const answer = await client.ask(ApiKey.Fetch, 11, {
       maxWaitMs: 0,
       minBytes: 1,

@@ -303,7 +303,7 @@ export class PartitionDelivery {
     const found = new Map<number, HeldRecord>();
     const positions = wanted.map(({ position }) => position).sort((one, other) => one - other);
     const asked = new Set(positions);
-    for (let next = 0; next < positions.length; ) {
+    for (let next = 0; next < positions.length;) {
       const bytes = await readSlice(log, positions[next]!, log.highWatermark, heldSliceBytes);
       let end = positions[next]! + 1;
       for (const batch of iterateBatches(bytes ?? Buffer.alloc(0))) {

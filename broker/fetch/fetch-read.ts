@@ -129,7 +129,7 @@ export function failRead(item: FetchItem, error: unknown, logger: Logger): void 
 /** The offset after the last complete batch in `records`; null if there is no complete batch. */
 function endOffsetOf(records: Buffer): number | null {
   let end: number | null = null;
-  for (let at = 0; ; ) {
+  for (let at = 0; ;) {
     const size = wholeSizeAt(records, at);
     if (size < 0) return end;
     end = storedNextOffset(records, at);

@@ -21,8 +21,7 @@ type AlterKey = typeof ApiKey.AlterConfigs | typeof ApiKey.IncrementalAlterConfi
 
 /** The result of a change: the resource's settings after it and the names of the changed ones, or the reason why the change is refused. */
 export type ChangeOutcome =
-  | { readonly after: ReadonlyMap<string, string>; readonly changed: ReadonlySet<string> }
-  | Refusal;
+  { readonly after: ReadonlyMap<string, string>; readonly changed: ReadonlySet<string> } | Refusal;
 
 /** Refuses the changes that this node finds invalid, and passes the others to the controller. */
 export async function alterThroughController<Key extends AlterKey>(

@@ -100,7 +100,7 @@ class PeerSource implements RepairSource {
   }
 
   async *pieces({ endOffset, startOffset }: OffsetRange): AsyncGenerator<SourcePiece, void> {
-    for (let from = startOffset; from < endOffset; ) {
+    for (let from = startOffset; from < endOffset;) {
       const fetched = await this.fetch(from, endOffset);
       if (fetched === null) return;
       const { records } = fetched;

@@ -153,7 +153,7 @@ export class Scrubber {
     // Producers may be faster than the scrubber, so what they add is left to the next pass.
     const endOffset = partition.log?.writtenEndOffset ?? 0;
     this.unread.delete(partition);
-    for (let offset = Math.max(from, partition.log?.firstSegmentOffset ?? 0); offset <= endOffset; ) {
+    for (let offset = Math.max(from, partition.log?.firstSegmentOffset ?? 0); offset <= endOffset;) {
       this.parts.signal.throwIfAborted();
       offset = (await this.check(partition, offset, pace)) ?? endOffset + 1;
       yield offset;

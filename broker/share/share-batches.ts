@@ -23,7 +23,7 @@ export interface FetchedBatch {
 export function fetchedBatches(records: Buffer, fromOffset: number): FetchedBatch[] {
   const batches: FetchedBatch[] = [];
   let next = fromOffset;
-  for (let at = 0; ; ) {
+  for (let at = 0; ;) {
     const size = wholeSizeAt(records, at);
     if (size < 0) return batches;
     const last = storedNextOffset(records, at) - 1;

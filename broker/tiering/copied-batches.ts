@@ -24,7 +24,7 @@ export async function* copiedBatches(
   const remote = metadata.segmentsOf(topicId, index);
   if (remote === null) throw new RemoteStorageError(`the list of the remote segments of ${name} is not read yet`);
   try {
-    for (let next = from; next < upTo; ) {
+    for (let next = from; next < upTo;) {
       const place = remote.find(offsetOf(next), log.leaderEpochs);
       if (place === null || place.segment.isSkipped === true) return;
       if (!(yield* segmentBatches(files, place, next, upTo))) return;
@@ -48,7 +48,7 @@ async function* segmentBatches(
   const foreign = endOffset < segment.endOffset ? await files.run(findBatch(segment, endOffset)) : null;
   const end = foreign?.position ?? segment.sizeBytes;
   let next = from;
-  for (let position = first.position; position < end && next < upTo; ) {
+  for (let position = first.position; position < end && next < upTo;) {
     const batchBytes = storedSizeAt(await files.run(bytesAt(segment, position, batchHeaderBytes)), 0);
     if (position + batchBytes > end) return false;
     // The next header confirms the offset of a large batch.

@@ -83,7 +83,7 @@ export class RemoteFiles {
    * cannot be read.
    */
   async run<Found>(search: RemoteSearch<Found>): Promise<Found> {
-    for (let step = search.next(); ; ) {
+    for (let step = search.next(); ;) {
       if (step.done === true) return step.value;
       const ready = this.peek(step.value, false);
       step = search.next(Buffer.isBuffer(ready) ? ready : await this.load(step.value, false));
@@ -95,7 +95,7 @@ export class RemoteFiles {
    * if that file could not be read recently.
    */
   runNow<Found>(search: RemoteSearch<Found>): { readonly found: Found } | { readonly missing: RemoteNeed | "failed" } {
-    for (let step = search.next(); ; ) {
+    for (let step = search.next(); ;) {
       if (step.done === true) return { found: step.value };
       const ready = this.peek(step.value);
       if (ready === "failed") return { missing: "failed" };
@@ -134,7 +134,7 @@ export class RemoteFiles {
     const search = rebuiltIndex(segment);
     let start = Number.NEGATIVE_INFINITY;
     let bytes: Buffer = Buffer.alloc(0);
-    for (let step = search.next(); ; ) {
+    for (let step = search.next(); ;) {
       if (step.done === true) return step.value;
       const position = step.value.piece * remotePieceBytes;
       if (position >= start + remoteRangeBytesMax) {

@@ -147,7 +147,7 @@ export class RemoteReads {
   private readAhead(segment: RemoteSegment, piece: number, remote: RemoteSegments, log: PartitionLog): void {
     const { files } = this.parts;
     let left = files.records.readAhead(segment, piece, rangesAhead);
-    for (let last = segment; left > 0 && last.endOffset < log.localLogStartOffset; ) {
+    for (let last = segment; left > 0 && last.endOffset < log.localLogStartOffset;) {
       const next = remote.find(last.endOffset, log.leaderEpochs)?.segment;
       if (next === undefined || next.isSkipped === true || files.queue.waitingCount > 0) return;
       const index: RemoteNeed = { segment: next, suffix: ".index", piece: 0 };

@@ -96,7 +96,7 @@ export class RemoteRecords {
     const isEnd = position >= segment.sizeBytes;
     const endPiece = (isEnd ? Math.ceil : Math.floor)(position / remotePieceBytes);
     // This stops at a range that was passed before, because another consumer may await earlier ones.
-    for (let piece = endPiece - 1; ; ) {
+    for (let piece = endPiece - 1; ;) {
       const range = this.rangesByPiece.get(keyOf(segment, piece));
       if (range === undefined || !this.awaited.has(range)) return;
       piece = range.firstPiece - 1;

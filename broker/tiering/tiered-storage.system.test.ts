@@ -71,7 +71,7 @@ async function append(on: DataCluster, leader: number, count: number, timestamp 
 async function readAll(on: DataCluster, client: FixtureClient, from = 0): Promise<number[]> {
   const topicId = on.image.topics.get("t")!.id;
   const offsets: number[] = [];
-  for (let next = from; ; ) {
+  for (let next = from; ;) {
     const span = { partition: 0, fetchOffset: next, partitionMaxBytes: 700 };
     const answer = await client.ask(ApiKey.Fetch, 17, {
       maxWaitMs: 2_000,

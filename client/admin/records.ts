@@ -14,12 +14,7 @@ import { serverTimeoutMs } from "./topics.ts";
  * "latest-tiered": the last one in tiered storage. With `timestamp`: that of the first record at or after this time.
  */
 export type OffsetSpec =
-  | "earliest"
-  | "latest"
-  | "max-timestamp"
-  | "earliest-local"
-  | "latest-tiered"
-  | { readonly timestamp: number };
+  "earliest" | "latest" | "max-timestamp" | "earliest-local" | "latest-tiered" | { readonly timestamp: number };
 
 /** A partition and the offset to look up. */
 export interface OffsetRequest extends TopicPartitionInput {

@@ -13,11 +13,7 @@ export type IsolationLevel = "read_uncommitted" | "read_committed";
  * message with this time or a later one, in milliseconds since 1970.
  */
 export type AutoOffsetReset =
-  | "earliest"
-  | "latest"
-  | "none"
-  | { readonly byDurationMs: number }
-  | { readonly timestamp: number };
+  "earliest" | "latest" | "none" | { readonly byDurationMs: number } | { readonly timestamp: number };
 
 /** The settings of a consumer. */
 export interface ConsumerOptions extends ClientOptions, GroupOptions {

@@ -193,7 +193,7 @@ test("whichever replicas lead, the program has seen the whole log in the end", a
         }
       }
       add("last-", 1);
-      for (let quiet = 0; quiet < 3; ) quiet = (await poll()) === 0 ? quiet + 1 : 0;
+      for (let quiet = 0; quiet < 3;) quiet = (await poll()) === 0 ? quiet + 1 : 0;
       await cluster.time.until(consumer.close());
       expect(seen.slice(0, partition.endOffset)).toEqual(cluster.valuesOf("orders", 0));
     }),

@@ -256,7 +256,7 @@ function partOf(request: LogRequest, data: PartitionData, isCommitted: boolean, 
   let next = offset;
   let error: KafkaError | null = null;
   const { isMisplaced, sizeBytes } = fetchedOrder(buffer, offset, facts.highWatermark);
-  for (let at = 0; at < sizeBytes; ) {
+  for (let at = 0; at < sizeBytes;) {
     const size = wholeSizeAt(buffer, at);
     const end = storedNextOffset(buffer, at);
     const view = storedDamage(buffer, at) ?? storedBatch(buffer, at, { outputBytesMax: convertedBytesMax });
@@ -310,7 +310,7 @@ function endsInCommitted({ abortedTransactions }: PartitionData): EndOf {
  */
 function endsInAll(buffer: Buffer): EndOf {
   const marks = new Map<number, { readonly offset: number; readonly end: TransactionEnd }[]>();
-  for (let at = 0; ; ) {
+  for (let at = 0; ;) {
     const size = wholeSizeAt(buffer, at);
     if (size < 0 || storedDamage(buffer, at) !== null) break;
     const view = storedBatch(buffer, at, { outputBytesMax: convertedBytesMax });

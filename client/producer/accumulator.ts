@@ -126,7 +126,7 @@ export class Accumulator {
   /** Puts records into batches or queues them. An invalid record fails through `call`, not by an exception. */
   add(records: readonly ProducerRecord[], call: SendCall): void {
     this.#nowMs = this.#context.clock.wallMs();
-    for (let index = 0; index < records.length; ) index += this.#addFrom(records, index, records.length, call);
+    for (let index = 0; index < records.length;) index += this.#addFrom(records, index, records.length, call);
     this.#nowMs = Number.NaN;
   }
 

@@ -29,7 +29,7 @@ export class Acknowledgements {
   take(): { readonly offsets: readonly number[]; readonly batches: readonly AcknowledgementBatch[] } {
     const offsets = [...this.#types.keys()].sort((one, other) => one - other);
     const batches: AcknowledgementBatch[] = [];
-    for (let from = 0; from < offsets.length; ) {
+    for (let from = 0; from < offsets.length;) {
       let end = from + 1;
       while (end < offsets.length && offsets[end] === offsets[end - 1]! + 1 && end - from < typesPerBatchMax) end++;
       const types = offsets.slice(from, end).map((offset) => this.#types.get(offset)!);

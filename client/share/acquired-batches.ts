@@ -24,7 +24,7 @@ export function* acquiredBatches(
   const misplacedAt = isMisplaced && checkCrcs ? sizeBytes : -1;
   const { partition, topic } = where;
   let offset = from;
-  for (let at = 0; ; ) {
+  for (let at = 0; ;) {
     const size = wholeSizeAt(buffer, at);
     if (size < 0) return;
     const damage = at === misplacedAt ? misplacedReason : storedDamage(buffer, at);

@@ -7,10 +7,7 @@ export type ClientKind = "producer" | "consumer";
 
 /** The names of the measured durations. Each is reported as `<name>.avg` and `<name>.max`, in milliseconds. */
 export type DurationName =
-  | "produce.throttle.time"
-  | "record.queue.time"
-  | "fetch.manager.fetch.latency"
-  | "coordinator.commit.latency";
+  "produce.throttle.time" | "record.queue.time" | "fetch.manager.fetch.latency" | "coordinator.commit.latency";
 
 /** Metrics are kept for each broker, but for no more brokers than this. */
 const nodesMax = 1000;

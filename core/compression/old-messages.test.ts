@@ -44,7 +44,7 @@ describe("messages of magic 0 and 1", () => {
     const bytes = Buffer.from(hex, "hex");
     const found = [];
     const header = Buffer.alloc(61);
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       expect(storedDamage(bytes, at)).toBeNull();
       const sizeBytes = wholeSizeAt(bytes, at);
       writeMessageHeader(header, bytes, at);

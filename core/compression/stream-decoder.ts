@@ -38,7 +38,7 @@ function drain(decoder: StreamDecoder, options: DecompressionOptions): Buffer | 
   if (reusedOutput === undefined) ownOutput ??= Buffer.allocUnsafeSlow(ownOutputBytes);
   const output = reusedOutput ?? ownOutput!;
   const pieces: Buffer[] = [];
-  for (let left = outputBytesMax; ; ) {
+  for (let left = outputBytesMax; ;) {
     const bytesMax = Math.min(left + 1, output.length);
     const length = decoder.step(output, bytesMax);
     if (length > left) return "too-large";

@@ -73,7 +73,7 @@ function readFrame(bytes: Buffer, start: number): ZstdFrame | string {
   const blocks: ZstdBlock[] = [];
   let outputBytesMax = 0;
   let at = header.end;
-  for (let isLast = false; !isLast; ) {
+  for (let isLast = false; !isLast;) {
     if (bytes.length - at < 3) return "an incomplete frame";
     const word = bytes.readUIntLE(at, 3);
     isLast = (word & 1) === 1;

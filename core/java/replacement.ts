@@ -39,7 +39,7 @@ export const groupsOf = (source: string): RegExpExecArray => javaPattern(`|${sou
 
 /** Yields the matches of a pattern with the option `isGlobal`, as repeated calls of Java's `find` do. */
 export function* matchesOf(pattern: RegExp, text: string): Generator<RegExpExecArray> {
-  for (let from = 0; from <= text.length; ) {
+  for (let from = 0; from <= text.length;) {
     pattern.lastIndex = from;
     const match = pattern.exec(text);
     if (match === null) return;

@@ -3,12 +3,7 @@ import { JsonCursor, type JsonRules } from "./cursor.ts";
 
 /** A tree whose objects are maps, and whose numbers have the type `Numeric`. */
 export type JsonTree<Numeric> =
-  | null
-  | boolean
-  | string
-  | Numeric
-  | readonly JsonTree<Numeric>[]
-  | ReadonlyMap<string, JsonTree<Numeric>>;
+  null | boolean | string | Numeric | readonly JsonTree<Numeric>[] | ReadonlyMap<string, JsonTree<Numeric>>;
 
 export type Json = JsonTree<JsonNumber>;
 export type JsonObject = ReadonlyMap<string, Json>;

@@ -28,8 +28,7 @@ export interface StoredLog {
 }
 
 export type LogComparison =
-  | { readonly kind: "same" | "another" }
-  | { readonly kind: "sameUpTo"; readonly offset: number };
+  { readonly kind: "same" | "another" } | { readonly kind: "sameUpTo"; readonly offset: number };
 
 const isUnknown = (topicId: string): boolean => topicId === "" || topicId === uuidZero;
 

@@ -72,9 +72,7 @@ export type ParseOutcome<D extends Definitions> =
   | { readonly ok: false; readonly problems: readonly SettingProblem[]; readonly warnings: readonly SettingProblem[] };
 
 export type PairSource =
-  | Iterable<Pair>
-  | ReadonlyMap<string, string>
-  | Readonly<Record<string, string | number | boolean>>;
+  Iterable<Pair> | ReadonlyMap<string, string> | Readonly<Record<string, string | number | boolean>>;
 
 /**
  * Parses settings by their definitions. If a name occurs several times, the last value counts. A name without a definition is kept, with a warning. There is no

@@ -30,7 +30,7 @@ function found<Found>(
     state: "copied",
   };
   const running = search(segment);
-  for (let step = running.next(); ; ) {
+  for (let step = running.next(); ;) {
     if (step.done === true) return step.value;
     step = running.next(step.value.suffix === ".log" ? log : Buffer.alloc(0));
   }

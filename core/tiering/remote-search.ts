@@ -56,7 +56,7 @@ export function* indexOf(segment: RemoteSegment, suffix: RemoteFileSuffix): Remo
 export function* bytesAt(segment: RemoteSegment, position: number, length: number): RemoteSearch<Buffer> {
   const end = Math.min(position + length, segment.sizeBytes);
   const parts: Buffer[] = [];
-  for (let at = position; at < end; ) {
+  for (let at = position; at < end;) {
     const piece = Math.floor(at / remotePieceBytes);
     const bytes: Buffer = yield { segment, suffix: ".log", piece };
     const start = piece * remotePieceBytes;

@@ -44,7 +44,7 @@ test("a log finds a segment exactly where one has its record of its epoch", () =
     let epochs: number[] = [];
     for (let epoch = 0; epoch < 1 + below(5); epoch++) {
       epochs = [...epochs.slice(0, epochs.length - below(4)), ...Array.from({ length: below(8) }, () => epoch)];
-      for (let from = below(3); from < epochs.length; ) {
+      for (let from = below(3); from < epochs.length;) {
         const to = Math.min(epochs.length, from + 1 + below(5));
         if (below(3) > 0) {
           remote.add(segment(epochs, from, to));

@@ -41,7 +41,7 @@ export async function withFlightsBroker(
 export async function sendAndShowFlights(bootstrapServers: string, app: KafkaStreams): Promise<void> {
   await using producer = new Producer({ bootstrapServers });
   const flights = readFlights();
-  for (let sent = 0; sent < flights.length; ) {
+  for (let sent = 0; sent < flights.length;) {
     const portion = flights.slice(sent, sent + portionSize);
     await producer.send(
       portion.map((value) => ({ topic: flightsTopic, key: value.origin, value, timestamp: departureMs(value) })),

@@ -167,7 +167,7 @@ export class FileDisk implements Disk {
     attempt(path, "write", () => {
       const descriptor = openSync(temporary, "w", 0o644);
       try {
-        for (let done = 0; done < bytes.length; ) done += writeSync(descriptor, bytes, done);
+        for (let done = 0; done < bytes.length;) done += writeSync(descriptor, bytes, done);
         fsyncSync(descriptor);
       } finally {
         closeSync(descriptor);

@@ -14,7 +14,7 @@ export class MemoryContent {
 
   read(target: Uint8Array, position: number): number {
     const count = Math.min(target.length, Math.max(this.sizeBytes - position, 0));
-    for (let done = 0; done < count; ) {
+    for (let done = 0; done < count;) {
       const at = position + done;
       const piece = this.pieces[Math.floor(at / pieceBytes)]!;
       const from = at % pieceBytes;
@@ -27,7 +27,7 @@ export class MemoryContent {
 
   write(bytes: Uint8Array, position: number): void {
     this.reserve(position + bytes.length);
-    for (let done = 0; done < bytes.length; ) {
+    for (let done = 0; done < bytes.length;) {
       const at = position + done;
       const piece = this.pieces[Math.floor(at / pieceBytes)]!;
       const from = at % pieceBytes;

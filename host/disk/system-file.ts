@@ -255,10 +255,10 @@ export class SystemFile implements DiskFile {
 /** Copies the first `sizeBytes` bytes of a file. If the file is shorter, the rest of the copy is zeros. */
 function copyStart(from: OpenFile, to: OpenFile, sizeBytes: number): void {
   const piece = Buffer.allocUnsafe(Math.min(sizeBytes, copiedPieceBytes));
-  for (let position = 0; position < sizeBytes; ) {
+  for (let position = 0; position < sizeBytes;) {
     const count = from.read(piece.subarray(0, sizeBytes - position), position);
     if (count === 0) break;
-    for (let done = 0; done < count; ) done += writeSync(to.descriptor, piece, done, count - done, position + done);
+    for (let done = 0; done < count;) done += writeSync(to.descriptor, piece, done, count - done, position + done);
     position += count;
   }
   ftruncateSync(to.descriptor, sizeBytes);

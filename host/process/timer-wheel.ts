@@ -132,7 +132,7 @@ export class TimerWheel {
     const due: WheelTimer[] = [];
     for (let tick = from; tick <= now; tick++) {
       const head = this.slots[tick % this.slots.length]!;
-      for (let timer = head.wheelNext!; timer !== head; ) {
+      for (let timer = head.wheelNext!; timer !== head;) {
         const next = timer.wheelNext!;
         if (timer.wheelTick <= now) due.push(timer);
         timer = next;

@@ -113,7 +113,7 @@ export class DirectoryStorage implements RemoteStorage {
 
 async function copy(source: RemoteSource, to: DiskFile, signal: AbortSignal | undefined): Promise<void> {
   const piece = Buffer.allocUnsafeSlow(Math.min(copyPieceBytes, source.sizeBytes));
-  for (let at = 0; at < source.sizeBytes; ) {
+  for (let at = 0; at < source.sizeBytes;) {
     signal?.throwIfAborted();
     const count = await source.readAsync(piece.subarray(0, Math.min(piece.length, source.sizeBytes - at)), at);
     if (count === 0)

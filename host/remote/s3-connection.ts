@@ -159,7 +159,7 @@ export class S3Connection {
     const { Bucket, Key: Prefix } = this.named(prefix);
     const skipped = Prefix.length - prefix.length;
     const first = after === null ? {} : { StartAfter: this.named(after).Key };
-    for (let token: string | undefined; ; ) {
+    for (let token: string | undefined; ;) {
       const start = token === undefined ? first : { ContinuationToken: token };
       const answer = await this.run("list", prefix, ({ client, library, stop }) =>
         client.send(new library.ListObjectsV2Command({ Bucket, Prefix, ...start }), { abortSignal: stop.signal }),

@@ -33,7 +33,7 @@ export async function* download(connection: S3Connection, wanted: Download): Asy
     );
   let first: GetObjectCommandOutput | null = null;
   let receivedBytes = 0;
-  for (let breakCount = 0; ; ) {
+  for (let breakCount = 0; ;) {
     const response = await request(connection, first === null ? wanted : rest(wanted, receivedBytes));
     const body = response.Body as Readable;
     if (first !== null && !continues(first, response, position, receivedBytes)) {

@@ -171,7 +171,7 @@ async function* checkedPieces(source: RemoteSource): AsyncGenerator<Buffer> {
 }
 
 async function* piecesOf(source: RemoteSource): AsyncGenerator<Buffer> {
-  for (let at = 0; at < source.sizeBytes; ) {
+  for (let at = 0; at < source.sizeBytes;) {
     // A new buffer for each piece: the previous one is still being sent while the next is read.
     const piece = Buffer.allocUnsafeSlow(Math.min(sendPieceBytes, source.sizeBytes - at));
     const count = await source.readAsync(piece, at);

@@ -184,7 +184,7 @@ function apply(image: Image, change: Change): void {
 
 /** Splits a write at the file's sector boundaries. */
 function* sectorsOf({ bytes, position }: Change & { kind: "write" }): Generator<{ at: number; end: number }> {
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const end = Math.min(bytes.length, at + sectorBytes - ((position + at) % sectorBytes));
     yield { at, end };
     at = end;

@@ -250,7 +250,7 @@ export class SimConnection<Owner extends LinkedProcess = LinkedProcess> implemen
 
   private onBytes(bytes: Buffer): void {
     if (this.isEnded) return;
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const size = bytes.readInt32BE(at);
       this.received.push(bytes.subarray(at + frameSizeBytes, at + frameSizeBytes + size));
       at += frameSizeBytes + size;

@@ -158,7 +158,7 @@ export class VirtualTime<Owner extends TimedProcess = TimedProcess> implements C
 
   /** Waits until all work is done that needs no simulated time to pass. */
   async settle(): Promise<void> {
-    for (let quiet = 0; quiet < quietTurnsMin; ) {
+    for (let quiet = 0; quiet < quietTurnsMin;) {
       await new Promise<void>((resolve) => void setImmediate(resolve));
       quiet = this.#turnEndCount > 0 ? 0 : quiet + 1;
     }

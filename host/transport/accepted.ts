@@ -93,7 +93,7 @@ export function decryptInto(socket: Socket, onread: OnReadOpts): Socket {
 export function readInto(socket: Socket, { buffer, callback }: OnReadOpts): Socket {
   const nextRegion = buffer as () => Uint8Array;
   socket.on("data", (chunk: Buffer) => {
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       const region = nextRegion();
       const length = Math.min(region.length, chunk.length - at);
       chunk.copy(region, 0, at, at + length);

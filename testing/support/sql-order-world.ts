@@ -83,7 +83,7 @@ export class World {
         const starts = own.map((split) => output.open(`${split}`) ?? split);
         await output.share?.onOpened();
         const read = async (split: number, start: number): Promise<void> => {
-          for (let next = start; next < this.orderCount || !this.isBounded; ) {
+          for (let next = start; next < this.orderCount || !this.isBounded;) {
             const isWaiting = next >= this.orderCount || split === this.stalledSplit;
             await sleep(this.timers, isWaiting ? 100 : this.random.below(4), signal);
             signal.throwIfAborted();

@@ -29,7 +29,7 @@ export function parseDeclaration(path: string, text: string): Declaration {
   const lines = splitLines(path, text);
   let api: Declaration["api"] = null;
   const messages: Message[] = [];
-  for (let index = 0; index < lines.length; ) {
+  for (let index = 0; index < lines.length;) {
     const line = lines[index]!;
     const fail = (what: string): never => {
       throw new DeclarationError(path, line.number, what);
@@ -104,7 +104,7 @@ interface Scope {
 }
 
 function parseFields(scope: Scope, struct: Struct, lines: Line[], depth: number): void {
-  for (let index = 0; index < lines.length; ) {
+  for (let index = 0; index < lines.length;) {
     const line = lines[index]!;
     if (line.depth !== depth)
       throw new DeclarationError(scope.path, line.number, `indented by ${line.depth}, not ${depth}`);

@@ -123,7 +123,7 @@ export class Drainage {
 
   async #untilEmpty(throttle: number | null, showLeft: ShowLeft, stop: AbortSignal): Promise<void> {
     const { admin, brokerId, io, path } = this.parts;
-    for (let blockedCount = 0; !stop.aborted; ) {
+    for (let blockedCount = 0; !stop.aborted;) {
       const { isDelegated, isUsed, moves, movesMax, refusal } = await this.#look();
       const running = (await reportMoves(admin)).moves.filter(({ replicas }) => replicas.includes(brokerId));
       blockedCount = refusal === null ? 0 : blockedCount + 1;

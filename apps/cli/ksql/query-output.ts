@@ -30,7 +30,7 @@ export async function* pagesOf(
   const shown = columns.map(({ name, type }) => shownColumn(name, /^\w*/.exec(type)![0]));
   const empty = { columns: shown, isQuery: true, hasChanges: false, hasContent: true, jobId: null, rows: [] };
   yield empty;
-  for (let pending = batches.next(); ; ) {
+  for (let pending = batches.next(); ;) {
     const next = await within(systemTimers, redrawMs, pending);
     if (next === timedOut) yield empty;
     else if (next.done === true) return;

@@ -16,7 +16,7 @@ export function tokensOf(expression: string): Token[] {
   if (expression.length > expressionCharsMax)
     throw new SyntaxError(`the expression has ${expression.length} characters; ${expressionCharsMax} are allowed`);
   const tokens: Token[] = [];
-  for (let position = 0; ; ) {
+  for (let position = 0; ;) {
     token.lastIndex = position;
     const found = token.exec(expression);
     if (found === null) {

@@ -34,12 +34,7 @@ export interface ClusterLink {
 }
 
 export type ClusterAction =
-  | "createTopic"
-  | "changeSettings"
-  | "changeAccess"
-  | "moveReplicas"
-  | "seeAccess"
-  | "seeCluster";
+  "createTopic" | "changeSettings" | "changeAccess" | "moveReplicas" | "seeAccess" | "seeCluster";
 
 export interface ClusterFacts {
   readonly id: string;

@@ -50,7 +50,7 @@ export async function startDirectoryMoves(
   timeoutMs: number,
 ): Promise<void> {
   const untilMs = performance.now() + timeoutMs;
-  for (let left = wanted; left.length > 0; ) {
+  for (let left = wanted; left.length > 0;) {
     const results = await admin.moveReplicas(left);
     const refused = results.find(({ error }) => error !== null && error.code !== "REPLICA_NOT_AVAILABLE");
     if (refused !== undefined)

@@ -35,7 +35,7 @@ export function* segmentBatches(
 ): Generator<PlacedBatch> {
   const end = Math.min(file.sizeBytes(), range.end ?? Number.POSITIVE_INFINITY);
   const header = Buffer.alloc(batchHeaderBytes);
-  for (let position = range.from ?? 0; end - position >= messageBytesMin; ) {
+  for (let position = range.from ?? 0; end - position >= messageBytesMin;) {
     const size = storedSizeAt(header, 0, file.read(header, position));
     const magic = batchMagicByte(header, 0);
     if (size < 0) throw new CliFailure(`${path}: no batch begins at ${position}`, "`blum fsck` looks for what is left");

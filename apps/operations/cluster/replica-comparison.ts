@@ -49,7 +49,7 @@ export function compareReplicas(reads: readonly ReplicaRead[], position: number)
 function committedBatches(records: Buffer | null, end: number): Batch[] {
   const batches: Batch[] = [];
   const buffer = records ?? Buffer.alloc(0);
-  for (let at = 0; ; ) {
+  for (let at = 0; ;) {
     const sizeBytes = wholeSizeAt(buffer, at);
     const lastOffset = sizeBytes < 0 ? end : storedNextOffset(buffer, at) - 1;
     if (lastOffset >= end) return batches;

@@ -39,7 +39,7 @@ export async function scrubNow(
       (error: unknown) => failedBroker(brokerId, error),
     );
   let survey = await advance(await surveyDamage(admin), begin);
-  for (let repairWaitMs = 0; repairWaitMs < repairWaitMsMax; ) {
+  for (let repairWaitMs = 0; repairWaitMs < repairWaitMsMax;) {
     const { brokers } = survey;
     const repairingCount = rangesOf(survey).filter(({ state }) => state === "repairing").length;
     if (!brokers.some(({ isScrubbing }) => isScrubbing)) {

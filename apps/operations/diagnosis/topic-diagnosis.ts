@@ -116,12 +116,12 @@ async function countKeys(admin: Admin, place: Place, end: number, count: number,
   if (probe.bytes === 0) return;
   const fitting = Math.ceil((sampleBytesMax / probe.bytes) * sumOf(probe.batches.map(({ view }) => view.recordCount)));
   let offset = end - Math.min(count, fitting, sampleRecordsMax);
-  for (let left = sampleBytesMax; left > 0 && offset < end; ) {
+  for (let left = sampleBytesMax; left > 0 && offset < end;) {
     const { batches, bytes, nextOffset } = await read(offset, left);
     if (nextOffset <= offset) return;
     for (const batch of batches) {
       if (batch.mark !== null) continue;
-      for (const cursor = batch.cursor(); cursor.next() && cursor.offset < end; )
+      for (const cursor = batch.cursor(); cursor.next() && cursor.offset < end;)
         if (cursor.offset >= offset) keys.add(cursor.key);
     }
     left -= bytes;

@@ -3,12 +3,7 @@ import { DiskError } from "@blumfeld/core/base";
 import { formatHostAndPort } from "@blumfeld/core/model/settings";
 
 export type StartRefusalCode =
-  | "address"
-  | "directory-in-use"
-  | "directory-foreign"
-  | "disk"
-  | "metrics-address"
-  | "unsupported";
+  "address" | "directory-in-use" | "directory-foreign" | "disk" | "metrics-address" | "unsupported";
 
 export class StartRefused extends Error {
   override name = "StartRefused";

@@ -20,15 +20,7 @@ export interface RecoveryOptions {
 }
 
 export type PartitionOutcome =
-  | "leads"
-  | "leads-behind"
-  | "compared"
-  | "lost"
-  | "offered"
-  | "adopted"
-  | "copied"
-  | "vacant"
-  | "left";
+  "leads" | "leads-behind" | "compared" | "lost" | "offered" | "adopted" | "copied" | "vacant" | "left";
 
 export interface PartitionReport {
   readonly topic: string;

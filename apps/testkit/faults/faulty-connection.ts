@@ -134,7 +134,7 @@ export class FaultyConnection implements Connection, ConnectionHandler {
 
   #sendChanged(bytes: Buffer, sent: (() => void) | undefined): void {
     const left: Buffer[] = [];
-    for (let at = 0; at < bytes.length && !this.#isMute; ) {
+    for (let at = 0; at < bytes.length && !this.#isMute;) {
       const end = at + frameSizeBytes + bytes.readInt32BE(at);
       const correlationId = bytes.readInt32BE(at + frameSizeBytes);
       const instead = this.#instead.get(correlationId);

@@ -24,15 +24,7 @@ export interface AsymmetricMatcher {
  * matcher such as `expect.stringContaining(…)`: matches the text or the JSON in it. Anything else: JSON with at least these fields.
  */
 export type ExpectedBytes =
-  | string
-  | Uint8Array
-  | null
-  | RegExp
-  | number
-  | bigint
-  | boolean
-  | object
-  | ((text: string | null) => boolean);
+  string | Uint8Array | null | RegExp | number | bigint | boolean | object | ((text: string | null) => boolean);
 
 /** What a test expects of a record. Fields that are left out match anything. */
 export interface ExpectedRecord {

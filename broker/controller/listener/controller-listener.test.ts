@@ -189,7 +189,7 @@ describe("the metadata log", () => {
       return answer.topics[0]!.partitions[0]!;
     };
     const pieces: Buffer[] = [];
-    for (let position = 0, size = 1; position < size; ) {
+    for (let position = 0, size = 1; position < size;) {
       const piece = await ask(position);
       expect(piece).toMatchObject({ errorCode: ErrorCode.NONE, position: BigInt(position), snapshotId: { epoch } });
       size = Number(piece.size);

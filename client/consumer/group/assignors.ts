@@ -216,7 +216,7 @@ function level(
   assignment: Assignment,
 ): void {
   const load = (memberId: string): number => assignment.get(memberId)!.length;
-  for (let hasMoved = true; hasMoved; ) {
+  for (let hasMoved = true; hasMoved;) {
     hasMoved = false;
     for (const { memberId } of members) {
       const partitions = assignment.get(memberId)!;

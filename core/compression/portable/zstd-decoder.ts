@@ -27,7 +27,7 @@ export function decompressZstd(frame: Buffer): Buffer {
     sizeBytes === 0 ? null : frame.readUIntLE(at - sizeBytes, Math.min(sizeBytes, 6)) + (sizeBytes === 2 ? 256 : 0);
   const output = new Output(4 * frame.length);
   const blocks = new BlockDecoder(output);
-  for (let isLast = false; !isLast; ) {
+  for (let isLast = false; !isLast;) {
     const header = frame.readUIntLE(at, 3);
     const kind = (header >>> 1) & 3;
     const size = header >>> 3;

@@ -126,7 +126,7 @@ export class GroupAdministration {
     // The iterator stays valid when groups are added or deleted: it skips deleted groups and reaches new ones at the end.
     this.toExpire ??= this.context.groups.values();
     let bytes = 0;
-    for (let workCount = 0; workCount < expiryWorkMax && bytes < deletionBytesMax; ) {
+    for (let workCount = 0; workCount < expiryWorkMax && bytes < deletionBytesMax;) {
       const next = this.toExpire.next();
       if (next.done === true) {
         this.toExpire = null;

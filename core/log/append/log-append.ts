@@ -154,7 +154,7 @@ export class LogAppender {
     const isAppendTime = isCoordinator && state.config.messageTimestampType === "LogAppendTime";
     let nextOffset: number = firstOffset;
     let maxTimestamp = -1;
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const size = batchSizeAt(bytes, at);
       // With delayed delivery, max.message.bytes is not checked again: a delayed record was accepted under the limit that applied when it was sent.
       if (isCoordinator && size > state.config.messageBytesMax && state.config.delayedDelivery === null) {
@@ -289,7 +289,7 @@ export class LogAppender {
     const { indexIntervalBytes } = state.config;
     this.recent ??= new RecentBatches();
     let nextOffset: number = state.logEndOffset;
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const size = batchSizeAt(bytes, at);
       const last = storedNextOffset(bytes, at) - 1;
       const baseOffset = batchBaseOffset(bytes, at);

@@ -226,7 +226,7 @@ export class BatchFilter {
     for (let index = 0; index < retained.count; index++) size += retained.ends[index]! - retained.starts[index]!;
     const body = this.bodyOf(size);
     let to = 0;
-    for (let index = 0; index < retained.count; ) {
+    for (let index = 0; index < retained.count;) {
       const start = retained.starts[index]!;
       let end = retained.ends[index++]!;
       while (index < retained.count && retained.starts[index] === end) end = retained.ends[index++]!;

@@ -179,7 +179,7 @@ class PartitionCleaner {
     for (;;) {
       const chunk = await this.read(segment, position);
       if (chunk === null) return true;
-      for (let at = 0; at < chunk.end; ) {
+      for (let at = 0; at < chunk.end;) {
         const size = this.source.check(segment, chunk, at, endOffset);
         const source = this.source.readable(segment, chunk, at);
         const from = source === chunk ? at : 0;
@@ -285,11 +285,11 @@ class PartitionCleaner {
 
   private async cleanInto(cleaned: Segment, segment: Segment, filter: BatchFilter): Promise<void> {
     const endOffset = this.endOf(segment);
-    for (let position = 0; ; ) {
+    for (let position = 0; ;) {
       const chunk = await this.read(segment, position);
       if (chunk === null) return;
       this.out.begin(cleaned);
-      for (let at = 0; at < chunk.end; ) {
+      for (let at = 0; at < chunk.end;) {
         const size = this.source.check(segment, chunk, at, endOffset);
         const source = this.source.readable(segment, chunk, at);
         const from = source === chunk ? at : 0;

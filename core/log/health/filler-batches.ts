@@ -21,7 +21,7 @@ import type { Hole, OffsetRange } from "../segment/holes.ts";
 /** Empty batches that cover the offsets, one for each leader epoch. */
 export function emptyBatches({ epochs }: LogState, startOffset: number, endOffset: number): Buffer {
   const batches: Buffer[] = [];
-  for (let offset = startOffset; offset < endOffset; ) {
+  for (let offset = startOffset; offset < endOffset;) {
     const end = Math.min(
       epochs.entries.find((entry) => entry.startOffset > offset)?.startOffset ?? endOffset,
       endOffset,

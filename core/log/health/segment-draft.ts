@@ -55,7 +55,7 @@ export class SegmentDraft {
 
   /** Copies a sound span of the old segment. Throws LogChanged if it is no longer sound. */
   async copy({ endPosition, position }: ByteSpan): Promise<void> {
-    for (let at = position; at < endPosition; ) {
+    for (let at = position; at < endPosition;) {
       let piece = await this.read(at, Math.min(mebibyte, endPosition - at));
       const firstBytes = storedSizeAt(piece, 0);
       if (firstBytes > piece.length && firstBytes <= endPosition - at) piece = await this.read(at, firstBytes);

@@ -41,7 +41,7 @@ export function rebuildOffsets(segment: IndexedBatches): void {
   const { indexes, log, writtenBytes } = segment;
   const named = indexes.offsetEntries();
   indexes.clearOffsets();
-  for (let from: number | undefined = 0; from !== undefined; ) {
+  for (let from: number | undefined = 0; from !== undefined;) {
     let bytesSince = 0;
     const walk: HeaderWalk = new HeaderWalk(log, from, writtenBytes);
     while (walk.next()) {

@@ -221,7 +221,7 @@ export function* checkBatches(
   if (end - start < messageBytesMin) return;
   const window = new PieceWindow(file, start, end);
   const head = Buffer.allocUnsafeSlow(headBytes);
-  for (let position = start; position + messageBytesMin <= end; ) {
+  for (let position = start; position + messageBytesMin <= end;) {
     if (window.stop - window.indexOf(position) < Math.min(headBytes, end - position)) yield* window.advance(position);
     const { bytes, stop } = window;
     const at = window.indexOf(position);
@@ -252,7 +252,7 @@ const messageChecksum = { from: messageAt.magic, crcAt: messageAt.crc, checksumO
  */
 export function* writeAgain(file: DiskFile, from: number, end: number): Reading<void> {
   const piece = Buffer.allocUnsafeSlow(Math.min(wholePieceBytes, Math.max(0, end - from)));
-  for (let position = from; position < end; ) {
+  for (let position = from; position < end;) {
     const target = piece.subarray(0, Math.min(piece.length, end - position));
     yield { file, target, position };
     const count: number = yield null;
@@ -273,7 +273,7 @@ function* checksumAcross(
   checksumOf: (bytes: Buffer, previous: number) => number,
 ): Reading<number> {
   let checksum = 0;
-  for (let from = start; from < end; ) {
+  for (let from = start; from < end;) {
     if (window.indexOf(from) >= window.stop && !(yield* window.advance(from))) return -1;
     const to = Math.min(window.indexOf(end), window.stop);
     checksum = checksumOf(window.bytes.subarray(window.indexOf(from), to), checksum);

@@ -28,7 +28,7 @@ export interface SoundPrefix {
 export function soundPrefix(bytes: Buffer, rules: PrefixRules): SoundPrefix {
   let { leaderEpochMin, nextOffset } = rules;
   let beforeGap: SoundPrefix | null = null;
-  for (let at = 0; ; ) {
+  for (let at = 0; ;) {
     const end = (cause: DamageCause | null): SoundPrefix => ({ sizeBytes: at, nextOffset, cause });
     const size = wholeSizeAt(bytes, at);
     if (size === -1) return end(null);

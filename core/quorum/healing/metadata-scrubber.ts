@@ -127,7 +127,7 @@ export class MetadataScrubber {
     const { core } = this;
     const { log } = core;
     const end = Math.min(core.feed.nextOffset, log.writtenEndOffset);
-    for (let offset: number = log.logStartOffset; offset < end && core.isRunning; ) {
+    for (let offset: number = log.logStartOffset; offset < end && core.isRunning;) {
       // A removed file can still be read as long as it is open.
       const path = this.segmentPath(offset);
       if (core.options.disk.status(path) === null) return core.healer.onDamagedLog(path, offset);

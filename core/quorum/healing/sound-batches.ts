@@ -23,7 +23,7 @@ export function* wholeBatches(bytes: Buffer): Generator<WholeBatch> {
 export function* wholeBatchesOf(file: DiskFile, start = 0): Generator<WholeBatch> {
   const end = file.sizeBytes();
   const head = Buffer.alloc(batchLogOverheadBytes);
-  for (let position = start, before = -1; position > before && position < end; ) {
+  for (let position = start, before = -1; position > before && position < end;) {
     before = position;
     file.read(head, position);
     const piece = pieceFor(head, end - position);

@@ -12,10 +12,7 @@ import { type QuotaWindow, SampledRate } from "./sampled-rate.ts";
 import { TokenBucket } from "./token-bucket.ts";
 
 export type ClientQuotaKind =
-  | "producer_byte_rate"
-  | "consumer_byte_rate"
-  | "request_percentage"
-  | "controller_mutation_rate";
+  "producer_byte_rate" | "consumer_byte_rate" | "request_percentage" | "controller_mutation_rate";
 
 /** The cluster's quotas, as in the metadata image. */
 export interface StoredQuotas {

@@ -48,7 +48,7 @@ export function readDer(bytes: Buffer, from = 0): DerNode {
 /** The elements inside an element. Throws DerProblem if one of them is incomplete or its length is invalid. */
 export function childrenOf(node: DerNode): DerNode[] {
   const children: DerNode[] = [];
-  for (let at = 0; at < node.content.length; ) {
+  for (let at = 0; at < node.content.length;) {
     const child = readDer(node.content, at);
     children.push(child);
     at += child.whole.length;

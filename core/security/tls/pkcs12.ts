@@ -144,7 +144,7 @@ function derivedKey(
   };
   const input = Buffer.concat([filled(salt), filled(secret)]);
   const out: Buffer[] = [];
-  for (let made = 0; made < bytes; ) {
+  for (let made = 0; made < bytes;) {
     let block = createHash(digest).update(Buffer.alloc(blockBytes, use)).update(input).digest();
     for (let round = 1; round < iterations; round++) block = createHash(digest).update(block).digest();
     out.push(block);

@@ -66,7 +66,7 @@ function isPartial(transaction: Transaction, table: RecoveredTable, group: reado
 export function withWholeTransactions(tables: readonly RecoveredTable[]): TableMetadata[] {
   const group = tables.map((table) => ({ ...table }));
   // A table that goes back loses its later transactions too, and so their other tables must follow.
-  for (let hasChanged = true; hasChanged; ) {
+  for (let hasChanged = true; hasChanged;) {
     hasChanged = false;
     for (const table of group) {
       const index = transactionLogOf(table.metadata).notes.findIndex((note) => isPartial(note, table, group));

@@ -75,7 +75,7 @@ export async function runSource<S extends PluginSettings>(
 
 async function pollAll(task: SourceTask, records: SourceRecord[], options: SourceRunOptions): Promise<void> {
   const { emptyPollsMax = 3, recordsMax = 1000 } = options;
-  for (let emptyPolls = 0; emptyPolls < emptyPollsMax && records.length < recordsMax; ) {
+  for (let emptyPolls = 0; emptyPolls < emptyPollsMax && records.length < recordsMax;) {
     const polled = await task.poll();
     emptyPolls = polled.length === 0 ? emptyPolls + 1 : 0;
     for (const record of polled) {

@@ -77,7 +77,7 @@ class SearchCopy implements TableCopy {
     const search = { size: pageDocumentsMax, sort: ["_doc"], track_total_hits: true };
     let page = (await this.#ask(`${path}/_search?scroll=${keptFor}&${wanted}`, search))!;
     const total = countAt(page, "hits", "total", "value");
-    for (let count = 0; ; ) {
+    for (let count = 0; ;) {
       this.#scrollId = memberAt(page, "_scroll_id");
       const found = memberAt(page, "hits", "hits");
       const hits = isJsonArray(found) ? found : [];

@@ -58,7 +58,7 @@ class FileSinkTask implements SinkTask {
 
 /** Writes all bytes with one call, so that the lines of several tasks that share the file are not mixed. The system may take fewer, if the disk is full. */
 async function append(file: FileHandle, bytes: Buffer): Promise<void> {
-  for (let written = 0; written < bytes.length; )
+  for (let written = 0; written < bytes.length;)
     written += (await file.write(bytes, written, bytes.length - written)).bytesWritten;
 }
 

@@ -46,7 +46,7 @@ test("deleted records and a recreated topic get notices, and the new topic is co
     });
     const offsets: Position[] = [];
     while (offsets.length < count) offsets.push(...(await task.poll()).map(({ sourceOffset }) => sourceOffset));
-    for (const nowMs = Date.now(); (task.completeUpToMs() ?? 0) < nowMs; ) expect(await task.poll()).toEqual([]);
+    for (const nowMs = Date.now(); (task.completeUpToMs() ?? 0) < nowMs;) expect(await task.poll()).toEqual([]);
     await task.close();
     stored = offsets.at(-1)!;
     return offsets.map(({ offset }) => offset);

@@ -33,7 +33,7 @@ export async function confirmedMissingFile(
   table: { load(): Promise<TableView> },
   suspect: string | null,
 ): Promise<string | null> {
-  for (let missed = suspect; ; ) {
+  for (let missed = suspect; ;) {
     const location = await missingFileOf(await table.load(), suspect);
     if (location === null || location === missed) return location;
     missed = location;

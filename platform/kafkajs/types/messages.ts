@@ -35,8 +35,7 @@ interface ReceivedMessage {
 
 /** The first form is that of messages from brokers before 0.11. It is declared because kafkajs declares it; this package never returns such messages. */
 export type KafkaMessage =
-  | (ReceivedMessage & { size: number; headers?: never })
-  | (ReceivedMessage & { headers: IHeaders; size?: never });
+  (ReceivedMessage & { size: number; headers?: never }) | (ReceivedMessage & { headers: IHeaders; size?: never });
 
 interface SendOptions {
   /**

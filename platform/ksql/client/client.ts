@@ -48,9 +48,7 @@ export interface RunningPrint extends Running {
 }
 
 export type StatementResult =
-  | RunningQuery
-  | RunningPrint
-  | { readonly kind: "entities"; readonly entities: readonly Entity[] };
+  RunningQuery | RunningPrint | { readonly kind: "entities"; readonly entities: readonly Entity[] };
 
 /** How long a statement may take, except for ASSERT, which has a timeout of its own, and for queries. */
 const requestMsMax = 300_000;

@@ -52,8 +52,7 @@ export function checkFiles({ migrated }: History, files: readonly Migration[]): 
 }
 
 export type Selection =
-  | { readonly kind: "all" | "next" }
-  | { readonly kind: "until" | "version"; readonly version: number };
+  { readonly kind: "all" | "next" } | { readonly kind: "until" | "version"; readonly version: number };
 
 /** The files to apply, in their order. */
 export function selected(history: History, files: readonly Migration[], selection: Selection): Migration[] {

@@ -104,7 +104,7 @@ test("a client that comes back with a smaller receive maximum gets the messages 
   first.drop();
   const [second] = PacketClient.open(cluster, "one", { ...fields, properties: { ...lasting, receiveMaximum: 2 } });
   const got: string[] = [];
-  for (let packets = second.exchange(); packets.length > 0; ) {
+  for (let packets = second.exchange(); packets.length > 0;) {
     expect(packets.length).toBeLessThanOrEqual(2);
     got.push(...payloads(packets));
     packets = second.exchange(...packets.map(({ packetId }) => ack(packetType.puback, packetId)));

@@ -60,10 +60,7 @@ export interface PublishPacket {
 }
 
 export type AckType =
-  | typeof packetType.puback
-  | typeof packetType.pubrec
-  | typeof packetType.pubrel
-  | typeof packetType.pubcomp;
+  typeof packetType.puback | typeof packetType.pubrec | typeof packetType.pubrel | typeof packetType.pubcomp;
 
 export interface AckPacket {
   readonly type: AckType;

@@ -126,7 +126,7 @@ test("packets come whole, however their bytes are divided", () => {
     const stream = new PacketStream(1_000);
     stream.version = 5;
     const found: unknown[] = [];
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const length = 1 + random.below(round % 2 === 0 ? 5 : 400);
       stream.push(Buffer.from(bytes.subarray(at, at + length)));
       at += length;

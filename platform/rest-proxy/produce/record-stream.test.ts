@@ -73,7 +73,7 @@ function cut(text: string): Buffer[] {
   const bytes = Buffer.from(text);
   const longest = pick([3, 40, 400, 4_000]);
   const pieces: Buffer[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const end = at + 1 + random.below(longest);
     pieces.push(bytes.subarray(at, end));
     at = end;

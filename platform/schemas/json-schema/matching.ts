@@ -18,7 +18,7 @@ export function* maximumMatching(
   for (let start = 0; start < leftCount; start++) {
     reachedFrom.fill(-1);
     const queue = [start];
-    for (let free = -1; queue.length > 0 && free < 0; ) {
+    for (let free = -1; queue.length > 0 && free < 0;) {
       const left = queue.shift()!;
       for (const right of order(left)) {
         if (reachedFrom[right] !== -1 || !(yield* fits(left, right))) continue;

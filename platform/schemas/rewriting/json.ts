@@ -171,7 +171,7 @@ class Walk {
   #withItems(places: readonly Place[]): Part[] {
     const seen = new Set<Json>();
     const all: Part[] = [];
-    for (let next = places; next.length > 0; ) {
+    for (let next = places; next.length > 0;) {
       const parts = this.#parts(next, undefined, seen);
       for (const part of parts) seen.add(part.schema);
       all.push(...parts);

@@ -7,7 +7,7 @@ test("bytes in chunks of any size come out as they came", () => {
   const collector = new ByteCollector();
   for (let round = 0; round < 20; round++) {
     const all = random.bytes(1 + random.below(100_000));
-    for (let at = 0; at < all.length; ) {
+    for (let at = 0; at < all.length;) {
       const end = at + 1 + random.below(random.below(4) === 0 ? 5_000 : 50);
       collector.push(all.subarray(at, end));
       at = end;

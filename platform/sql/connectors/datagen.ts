@@ -236,7 +236,7 @@ export function pacedSource(
     async run(output, signal) {
       const start = output.open("rows") ?? 0;
       const startedMs = host.now();
-      for (let row = start; row < rowsMax && !signal.aborted; ) {
+      for (let row = start; row < rowsMax && !signal.aborted;) {
         const due = Math.min(
           rowsMax,
           start + Math.ceil(((host.now() - startedMs) / 1000 + 1 / ticksPerSecond) * rowsPerSecond),

@@ -127,7 +127,7 @@ export class Term implements GroupRecords, Lease {
   #send(records: readonly ProducerRecord[]): Promise<void> {
     const { logger, timers } = this.#options;
     return this.#writes.run(async () => {
-      for (let attempts = 1; ; ) {
+      for (let attempts = 1; ;) {
         try {
           return await unlessAborted(this.#attempt(records), this.#signal);
         } catch (err) {

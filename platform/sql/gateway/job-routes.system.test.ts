@@ -126,7 +126,7 @@ test("a result is shown in the time zone of its statement", async () => {
     executionConfig: { "table.local-time-zone": "Asia/Tokyo" },
   });
   const rows: unknown[] = [];
-  for (let next = `${session}/operations/${answer.operationHandle}/result/0?rowFormat=PLAIN_TEXT`; next; ) {
+  for (let next = `${session}/operations/${answer.operationHandle}/result/0?rowFormat=PLAIN_TEXT`; next;) {
     const page = (await call("GET", next)).answer;
     rows.push(...page.results.data);
     next = page.nextResultUri;

@@ -109,7 +109,7 @@ export class OtherSubtasks {
     // Draining acknowledges rows even if a sink is full, and a subtask that was not paused yet would then read more.
     await this.#ask({ name: "pause" });
     let watermarks: readonly number[] = [];
-    for (let sentBefore = -1; ; ) {
+    for (let sentBefore = -1; ;) {
       const [first, others] = await Promise.all([drainFirst(watermarks), this.#ask({ name: "drain", watermarks })]);
       const all = [first, ...others];
       const sentCount = sum(all, (each) => each.sentCount);

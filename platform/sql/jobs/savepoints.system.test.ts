@@ -41,7 +41,7 @@ class Lists {
             columns.map((column) => row[column]),
           );
         };
-        for (let next = output.open("0") ?? 0; !signal.aborted; ) {
+        for (let next = output.open("0") ?? 0; !signal.aborted;) {
           const row = rows[next];
           if (row === undefined) await sleep(host.timers, 1, signal);
           else await output.deliver("0", ++next, (input) => push(row, input));

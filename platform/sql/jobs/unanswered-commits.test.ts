@@ -30,7 +30,7 @@ class Log {
     }),
     source: () => ({
       run: async (output) => {
-        for (let next = output.open("0") ?? 0; next < rowCount; )
+        for (let next = output.open("0") ?? 0; next < rowCount;)
           await output.deliver("0", ++next, (input) => input.onRow(rowKinds.insert, [next]));
       },
     }),

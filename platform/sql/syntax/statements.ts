@@ -91,14 +91,7 @@ export interface DistributionNode {
 }
 
 export type LikeFeature =
-  | "ALL"
-  | "CONSTRAINTS"
-  | "DISTRIBUTION"
-  | "GENERATED"
-  | "METADATA"
-  | "OPTIONS"
-  | "PARTITIONS"
-  | "WATERMARKS";
+  "ALL" | "CONSTRAINTS" | "DISTRIBUTION" | "GENERATED" | "METADATA" | "OPTIONS" | "PARTITIONS" | "WATERMARKS";
 
 export interface LikeNode {
   readonly source: ObjectName;

@@ -40,7 +40,7 @@ export function refuseExtras(reader: Reader, table: TableNode): TableNode {
 
 function skipBrackets(reader: Reader): void {
   reader.expect("(");
-  for (let depth = 1; depth > 0; ) {
+  for (let depth = 1; depth > 0;) {
     const { key } = reader.token.kind === "end" ? reader.misfit() : reader.next();
     if (key === "(") depth++;
     if (key === ")") depth--;

@@ -9,17 +9,7 @@ interface Nullable {
 
 /** The types without parameters. STRING and BYTES are not among them: they are VARCHAR and VARBINARY with the length `unbounded`. */
 export type PlainName =
-  | "BOOLEAN"
-  | "TINYINT"
-  | "SMALLINT"
-  | "INT"
-  | "BIGINT"
-  | "FLOAT"
-  | "DOUBLE"
-  | "DATE"
-  | "NULL"
-  | "VARIANT"
-  | "BITMAP";
+  "BOOLEAN" | "TINYINT" | "SMALLINT" | "INT" | "BIGINT" | "FLOAT" | "DOUBLE" | "DATE" | "NULL" | "VARIANT" | "BITMAP";
 
 export const unbounded = 2_147_483_647;
 

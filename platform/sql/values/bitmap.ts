@@ -140,7 +140,7 @@ export class Bitmap implements OpaqueValue {
     const containers: { readonly key: number; count: number; readonly ranges: number[] }[] = [];
     for (let at = 0; at < this.ranges.length; at += 2) {
       const last = this.ranges[at + 1]!;
-      for (let from = this.ranges[at]!; from <= last; ) {
+      for (let from = this.ranges[at]!; from <= last;) {
         const key = Math.floor(from / 65_536);
         const to = Math.min(last, key * 65_536 + 65_535);
         let container = containers.at(-1);

@@ -78,7 +78,7 @@ export class StandbySink implements CopySink {
     let isStored = true;
     while (queue.length > 0) {
       const appends = [];
-      for (let bytes = 0; queue.length > 0 && bytes < requestBytesUsual; ) {
+      for (let bytes = 0; queue.length > 0 && bytes < requestBytesUsual;) {
         const { cursor, left } = queue.shift()!;
         const slice = left.shift()!;
         bytes += slice.bytes.length;

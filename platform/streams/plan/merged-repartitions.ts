@@ -60,7 +60,7 @@ function mergeableTopics(graph: PlanGraph): Map<PlanNode, Repartition[]> {
  * only above the last of them, as in Kafka Streams.
  */
 function nearest(graph: PlanGraph, start: PlanNode, matches: (node: PlanNode) => boolean): PlanNode | null {
-  for (let node: PlanNode | undefined = start; node !== undefined; ) {
+  for (let node: PlanNode | undefined = start; node !== undefined;) {
     if (matches(node)) return node;
     const parents = graph.parentsOf(node);
     const found = parents.find(matches);

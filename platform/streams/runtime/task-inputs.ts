@@ -52,7 +52,7 @@ export class TaskInputs {
   deliver(fetched: readonly Message[]): void {
     const messages = this.#preparation.next(fetched);
     this.#lags = null;
-    for (let start = 0; start < messages.length; ) {
+    for (let start = 0; start < messages.length;) {
       const first = messages[start]!;
       const { partition, topic } = first;
       let end = start + 1;

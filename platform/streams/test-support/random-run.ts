@@ -63,7 +63,7 @@ export async function runRandom(seed: number, differences?: DifferencesOption): 
   const pipe = ({ key, time, topic, value }: Input) => driver.createInputTopic(topic, text).pipeInput(key, value, time);
   let found: string[];
   try {
-    for (const rest = [...inputs]; rest.length > 0; ) {
+    for (const rest = [...inputs]; rest.length > 0;) {
       const batch = rest.splice(0, 1 + chance.below(8));
       driver.batch(() => batch.forEach(pipe), { delaysOwnTopics: chance.below(2) === 0 });
       if (chance.below(4) === 0) await driver.restart({ losesFiles: chance.below(2) === 0 });

@@ -55,7 +55,7 @@ class NodeTree {
     const branch = { node, before: null, after: null };
     if (this.#root === null) this.#root = branch;
     else {
-      for (let at = this.#root; at.node !== node; ) {
+      for (let at = this.#root; at.node !== node;) {
         const side = node.isBefore(at.node) ? "before" : "after";
         const next = at[side];
         if (next === null) at[side] = branch;

@@ -64,7 +64,7 @@ async function fill(bootstrapServers: string): Promise<number> {
     await Promise.all(sent);
   }
   const wanted = count * (1 - (1.5 * segmentBytes) / bytesWritten);
-  for (const startedMs = performance.now(); ; ) {
+  for (const startedMs = performance.now(); ;) {
     const [local] = await admin.listOffsets([{ topic, partition: 0, spec: "earliest-local" }]);
     if (local!.offset > wanted) return local!.offset;
     if (performance.now() - startedMs > waitMsMax) throw new Error(`the broker still has offset ${local!.offset}`);

@@ -68,7 +68,7 @@ const kinds: Readonly<Record<string, () => Promise<Opened>>> = {
     const startedMs = performance.now();
     let opened = 0;
     void (async () => {
-      for (let made = 0; ; ) {
+      for (let made = 0; ;) {
         const due = Math.min(((performance.now() - startedMs) / 1000) * count, made + count);
         while (made < due) {
           made++;

@@ -5,17 +5,7 @@ export type Engine = SqlEngine | "mongodb";
 
 /** `large` is a string that PostgreSQL stores outside of its row, and leaves out of an update that does not change it. */
 export type ColumnType =
-  | "int"
-  | "bigint"
-  | "short"
-  | "long"
-  | "large"
-  | "cents"
-  | "fine"
-  | "double"
-  | "boolean"
-  | "date"
-  | "timestamp";
+  "int" | "bigint" | "short" | "long" | "large" | "cents" | "fine" | "double" | "boolean" | "date" | "timestamp";
 
 /** Every value is the text of its literal. */
 export interface Value {

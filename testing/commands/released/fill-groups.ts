@@ -20,7 +20,7 @@ export async function fillGroups(filling: Filling): Promise<void> {
       autoCommit: false,
     });
     consumer.subscribe(["codec-none", "codec-zstd"]);
-    for (let count = 0; count < recordsPerCodec * 2; ) count += (await consumer.poll(500)).length;
+    for (let count = 0; count < recordsPerCodec * 2;) count += (await consumer.poll(500)).length;
     await consumer.commit();
     await consumer.close();
   }

@@ -17,7 +17,7 @@ const folderType = "5";
 export function unpackSample(archive: Buffer, directory: string): void {
   const bytes = gunzipSync(archive);
   const text = (at: number, length: number): string => bytes.toString("latin1", at, at + length).split("\0")[0]!;
-  for (let at = 0; text(at, 100) !== ""; ) {
+  for (let at = 0; text(at, 100) !== "";) {
     const file = join(directory, text(at + prefixAt, 155), text(at, 100));
     const size = Number.parseInt(text(at + sizeAt, 12), 8);
     if (text(at + typeAt, 1) === folderType) mkdirSync(file, { recursive: true });

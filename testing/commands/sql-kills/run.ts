@@ -126,7 +126,7 @@ export async function runKills({ faults, guarantee, minutesMax, seed }: KillsOpt
     };
     for (let fault = 0; fault < faults && !deadline.aborted; fault++) {
       // The job has got over the last fault when it has copied an order that was sent after it.
-      for (const first = orders; !results.copies.has(first) && !deadline.aborted; ) await sendAndRead();
+      for (const first = orders; !results.copies.has(first) && !deadline.aborted;) await sendAndRead();
       for (let left = random.below(5); left >= 0; left--) await sendAndRead();
       const target = fault % 2 === 0 ? job : broker;
       if (fault % 4 >= 2) target.kill();

@@ -46,7 +46,7 @@ async function checkProofs({ configAt, connector, insert, port }: Subject): Prom
       return timeMs;
     };
     const catchUp = async (meanwhile?: () => Promise<void>): Promise<void> => {
-      for (const nowMs = Date.now(); (await poll()) <= nowMs; ) await meanwhile?.();
+      for (const nowMs = Date.now(); (await poll()) <= nowMs;) await meanwhile?.();
     };
     return { ...lab, poll, catchUp };
   };

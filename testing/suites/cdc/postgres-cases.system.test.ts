@@ -215,7 +215,7 @@ describe("PostgresCdc on a real database", { timeout: 360_000 }, () => {
       signal: stop.signal,
       offsets: async () => [offsets[0]?.offset ?? null],
     });
-    for (const endMs = performance.now() + 30_000; (await count()) > 0 && performance.now() < endMs; ) {
+    for (const endMs = performance.now() + 30_000; (await count()) > 0 && performance.now() < endMs;) {
       const records = await task.poll();
       for (const { sourceOffset, sourcePartition, value } of records) {
         expect(value).toBeNull();

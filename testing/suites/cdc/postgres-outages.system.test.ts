@@ -109,7 +109,7 @@ describe("PostgresCdc during outages", () => {
     expect(String(failure)).toContain("no sign of life");
     // PostgreSQL frees the replication slot when it notices that the old connection has ended.
     for (const socket of sockets) socket.destroy();
-    for (let found: string[] = []; found.length === 0; )
+    for (let found: string[] = []; found.length === 0;)
       found = await next().then(
         (records) => {
           expect(records).toEqual(["c 3"]);

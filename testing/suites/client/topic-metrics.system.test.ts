@@ -12,7 +12,7 @@ test("records and bytes of a topic, in and out, and its offsets", async () => {
   await producer.send(Array.from({ length: 30 }, (_, index) => ({ topic: "orders", value: `order ${index}` })));
   await using consumer = new Consumer({ bootstrapServers });
   await consumer.assignTopics(["orders"], "beginning");
-  for (let read = 0; read < 30; ) read += (await consumer.poll(10_000)).length;
+  for (let read = 0; read < 30;) read += (await consumer.poll(10_000)).length;
   const text = await broker.metrics();
   const readingOf = (series: string): number => {
     const line = text.split("\n").find((one) => one.startsWith(`${series} `));

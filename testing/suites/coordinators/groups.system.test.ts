@@ -194,7 +194,7 @@ test("ShareFetch waits until there is its minimum of bytes, at most as long as i
     ({ errorCode }) => errorCode,
   );
   let epoch = joined.memberEpoch;
-  for (let isAssigned = false; !isAssigned; ) {
+  for (let isAssigned = false; !isAssigned;) {
     const beat = await heartbeat(epoch);
     epoch = beat.memberEpoch;
     isAssigned = (beat.assignment?.topicPartitions.length ?? 0) > 0;

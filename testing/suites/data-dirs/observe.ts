@@ -74,7 +74,7 @@ async function fetchAll(
 ): Promise<Fetched> {
   const records: ExpectedRecord[] = [];
   const aborted = new Set<string>();
-  for (let next = range.from; next < range.to; ) {
+  for (let next = range.from; next < range.to;) {
     const answer = await connection.ask(ApiKey.Fetch, 16, {
       maxWaitMs: 500,
       minBytes: 1,

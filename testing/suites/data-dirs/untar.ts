@@ -58,7 +58,7 @@ function entriesOf(archive: string): Entry[] {
   const bytes = gunzipSync(packed, { chunkSize: packed.readUInt32LE(packed.length - 4) + blockBytes });
   const entries: Entry[] = [];
   let nextName: string | null = null;
-  for (let at = 0; at + blockBytes <= bytes.length; ) {
+  for (let at = 0; at + blockBytes <= bytes.length;) {
     const header = bytes.subarray(at, at + blockBytes);
     if (header[0] === 0) break;
     const prefix = textAt(header, 345, 155);

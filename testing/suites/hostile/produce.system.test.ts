@@ -244,7 +244,7 @@ describe("broken compressed stream: 2 or 87", () => {
     expect(refused).toBeGreaterThan(3);
     // Consumers must be able to decompress every batch that was accepted. What its records contain is up to their producer, and is not checked.
     const [, end] = await offsets(connection, topic);
-    for (let next = 0; next < end; ) {
+    for (let next = 0; next < end;) {
       const fetched = (await fetch(connection, topic, 0, next)).records as Buffer;
       const before = next;
       for (const batch of iterateBatches(fetched)) {

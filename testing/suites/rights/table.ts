@@ -118,7 +118,7 @@ export async function runTable(world: World, service: ServiceName, table: Table)
 
 async function allPages(row: RouteRow, send: (body: unknown) => Promise<Response>): Promise<Response> {
   let text = "";
-  for (let body = row.body; ; ) {
+  for (let body = row.body; ;) {
     const response = await send(body);
     text += response.text;
     body = response.status === 200 ? (row.nextBody?.(response.text) ?? null) : null;

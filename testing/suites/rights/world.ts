@@ -19,15 +19,7 @@ import { actors, broadUsers, type Person, rulesOf, secrets, who } from "./actors
 
 export type Login = "password" | "bearer token" | "certificate";
 export type ServiceName =
-  | "registry"
-  | "catalog"
-  | "connect"
-  | "rest"
-  | "mqtt"
-  | "sql"
-  | "ksql"
-  | "balancer"
-  | "console";
+  "registry" | "catalog" | "connect" | "rest" | "mqtt" | "sql" | "ksql" | "balancer" | "console";
 export type World = Awaited<ReturnType<typeof startWorld>>;
 
 export interface Request {

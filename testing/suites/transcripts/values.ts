@@ -3,15 +3,7 @@
 
 /** A kind of id in the recorded requests and responses. The ids of each kind are mapped separately. */
 export type ValueKind =
-  | "topic"
-  | "producer"
-  | "cluster"
-  | "session"
-  | "member"
-  | "directory"
-  | "port"
-  | "token"
-  | "incarnation";
+  "topic" | "producer" | "cluster" | "session" | "member" | "directory" | "port" | "token" | "incarnation";
 
 /** The kind of id in each field, by the field's name. Other fields are compared unchanged. */
 export const fieldKinds: Readonly<Record<string, ValueKind>> = {

@@ -126,7 +126,7 @@ export function networkCompliance(name: string, make: () => NetworkSubject): voi
         frameOf(seed, random.below(seed % 17 === 0 ? 200_000 : 2_000)),
       );
       const stream = Buffer.concat(frames);
-      for (let at = 0; at < stream.length; ) {
+      for (let at = 0; at < stream.length;) {
         const size = 1 + random.below(random.below(8) === 0 ? 150_000 : 3_000);
         client.connection.send([stream.subarray(at, at + size)]);
         at += size;

@@ -122,7 +122,7 @@ export async function startSource(
     task,
     async read(count, pollsMax = 3) {
       const records: SourceRecord[] = [];
-      for (let empty = 0; records.length < count && empty < pollsMax; ) {
+      for (let empty = 0; records.length < count && empty < pollsMax;) {
         const polled = await patiently(() => task.poll());
         records.push(...polled);
         empty = polled.length === 0 ? empty + 1 : 0;

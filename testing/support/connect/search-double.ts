@@ -5,9 +5,7 @@ import { startHttpServer, type TestServer } from "../http-server.ts";
 
 /** What to do with the next bulk request: refuse it with a status, close the connection, or answer some operations with a status of their own. */
 export type Fault =
-  | { readonly status: number; readonly body?: string }
-  | "close"
-  | { readonly items: Readonly<Record<number, number>> };
+  { readonly status: number; readonly body?: string } | "close" | { readonly items: Readonly<Record<number, number>> };
 
 interface Action {
   readonly _index: string;

@@ -77,7 +77,7 @@ export class ConsoleClient {
   /** Requests records until there are no more, which may take several answers. */
   async allRecords(request: RecordsRequest): Promise<RecordRow[]> {
     const rows: RecordRow[] = [];
-    for (let next = request; ; ) {
+    for (let next = request; ;) {
       const answer = await this.records(next);
       rows.push(...answer.rows);
       if (answer.end.isComplete) return rows;

@@ -113,7 +113,7 @@ export class TestReplica {
   /** Returns the files that were rebuilt. */
   async scrub(): Promise<string[]> {
     const rebuilt: string[] = [];
-    for (let offset: number | null = 0; offset !== null; ) {
+    for (let offset: number | null = 0; offset !== null;) {
       const report = await checkSegment(this.log, offset);
       rebuilt.push(...report.rebuiltFiles);
       offset = report.nextOffset;
@@ -124,7 +124,7 @@ export class TestReplica {
   /** The stored batches from an offset on, up to known damage. */
   *batches(from = 0): Generator<Buffer> {
     const { log } = this;
-    for (let offset = from as Offset; !this.ranges.some(([start, end]) => start! <= offset && offset < end!); ) {
+    for (let offset = from as Offset; !this.ranges.some(([start, end]) => start! <= offset && offset < end!);) {
       const slice = log.read(offset, { bytesMax: 10_000, upTo: log.logEndOffset, minOneBatch: true });
       if (slice.kind !== "slice") return;
       const bytes = Buffer.alloc(slice.sizeBytes);

@@ -58,7 +58,7 @@ export function recordsIn(bytes: Buffer): PlainRecord[] {
 /** Reads all records from `from` to the log's end in small pieces, as a consumer does. */
 export function recordsFrom(log: PartitionLog, from: number): PlainRecord[] {
   const records: PlainRecord[] = [];
-  for (let offset = from; ; ) {
+  for (let offset = from; ;) {
     const slice = log.read(offset as Offset, { bytesMax: 300, upTo: log.writtenEndOffset, minOneBatch: true });
     if (slice.kind !== "slice") return records;
     const bytes = Buffer.alloc(slice.sizeBytes);

@@ -47,7 +47,7 @@ function hasChecksumAt(bytes: Buffer, position: number): boolean {
 /** The batches before the first one that is cut or has a wrong checksum. */
 export function storedBatches(file: Buffer): StoredBatch[] {
   const batches: StoredBatch[] = [];
-  for (let position = 0; position + headerBytes <= file.length; ) {
+  for (let position = 0; position + headerBytes <= file.length;) {
     const size = at.epoch + file.readUInt32BE(position + at.length);
     const bytes = file.subarray(position, position + size);
     if (size < headerBytes || bytes.length < size || bytes[at.magic] !== 2 || !hasChecksumAt(bytes, at.crc)) break;

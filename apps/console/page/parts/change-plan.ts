@@ -86,7 +86,7 @@ export function useApply(
     running.current = ended;
     setState(({ newPlan }) => ({ ...idle, isRunning: true, newPlan }));
     try {
-      for (let isWaiting = true; isWaiting; ) {
+      for (let isWaiting = true; isWaiting;) {
         let end: ApplyEnd | null = null;
         for await (const batch of lines("api/apply", { plan, typed }, ended.signal)) {
           for (const line of batch) {

@@ -55,8 +55,7 @@ export interface FieldColumn {
 }
 
 export type Layout =
-  | { readonly kind: "plain" | "changes" }
-  | { readonly kind: "fields"; readonly columns: readonly FieldColumn[] };
+  { readonly kind: "plain" | "changes" } | { readonly kind: "fields"; readonly columns: readonly FieldColumn[] };
 
 const columnsMax = 40;
 const charsMax = 32;

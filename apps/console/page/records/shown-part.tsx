@@ -60,7 +60,7 @@ const formNames: Record<Shown["form"], string> = {
 export async function wholeText(place: PartPlace & { part: "key" | "value"; decode?: Decoding }): Promise<string> {
   const { topic, partition, offset, part, decode } = place;
   let text = "";
-  for (let at: number | null = 0; at !== null; ) {
+  for (let at: number | null = 0; at !== null;) {
     const page: TextPage = await get("api/text", { topic, partition, offset, part, decode, at });
     text += page.text;
     at = page.nextAt;

@@ -22,7 +22,7 @@ type Import = Extract<Change, { readonly kind: "records.import" }>;
 const linesAtOnce = 2_000;
 
 function* linesIn(text: string): Generator<string> {
-  for (let at = 0; at < text.length; ) {
+  for (let at = 0; at < text.length;) {
     const found = text.indexOf("\n", at);
     const end = found < 0 ? text.length : found;
     yield text.slice(at, found > at && text[end - 1] === "\r" ? end - 1 : end);

@@ -85,7 +85,7 @@ export async function readWindow(
   let entries: Entry[] = [];
   let low = bounds.from;
   let keptBytes = 0;
-  for (let at = low; at < bounds.to; ) {
+  for (let at = low; at < bounds.to;) {
     const [part] = await admin.readLogs([{ topic, partition, offset: at, bytesMax: readBytesMax }], {
       signal,
       timeoutMs: 10_000,

@@ -28,9 +28,7 @@ export interface GroupClient {
  * not begin, so no offset expires.
  */
 export type OffsetsExpireFrom =
-  | { readonly kind: "commit" }
-  | { readonly kind: "time"; readonly sinceMs: number }
-  | { readonly kind: "never" };
+  { readonly kind: "commit" } | { readonly kind: "time"; readonly sinceMs: number } | { readonly kind: "never" };
 
 export interface OffsetCommitter {
   readonly memberId: string;

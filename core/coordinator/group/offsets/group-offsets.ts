@@ -38,8 +38,7 @@ export interface TopicCommitted {
 }
 /** The result of an offset commit. If it has only an error code, that applies to all partitions of the request. */
 export type OffsetCommitAnswer =
-  | { readonly errorCode: number }
-  | { readonly errorCode: 0; readonly topics: TopicCommitted[] };
+  { readonly errorCode: number } | { readonly errorCode: 0; readonly topics: TopicCommitted[] };
 
 export interface OffsetFetchInput {
   readonly groupId: string;

@@ -91,7 +91,7 @@ export class PackedOffsets {
 
   *[Symbol.iterator](): Generator<[number, StoredOffset]> {
     // The next row is found by its partition, not by its position, because the caller may delete rows during the iteration.
-    for (let at = 0; at < this.numbers.length; ) {
+    for (let at = 0; at < this.numbers.length;) {
       const partition = this.numbers[at]!;
       yield [partition, this.rowAt(at)];
       at = this.positionOf(partition);

@@ -177,7 +177,7 @@ export class NormalJson {
   /** Reads all digits that come next, and returns how many there were. */
   #digits(): number {
     const start = this.#at;
-    for (let byte = this.#bytes[start]!; byte >= zero && byte <= nine; ) byte = this.#bytes[++this.#at]!;
+    for (let byte = this.#bytes[start]!; byte >= zero && byte <= nine;) byte = this.#bytes[++this.#at]!;
     return this.#at - start;
   }
 }

@@ -6,14 +6,7 @@ import { DataError } from "../data-error.ts";
 
 /** A parsed value. A number has JavaScript's type number if JSON.parse reads it exactly. Otherwise it is a bigint if it is whole, and a Decimal if not. */
 export type Json =
-  | null
-  | boolean
-  | string
-  | number
-  | bigint
-  | Decimal
-  | readonly Json[]
-  | { readonly [name: string]: Json };
+  null | boolean | string | number | bigint | Decimal | readonly Json[] | { readonly [name: string]: Json };
 
 const rules = { allowsLeadingZeros: true };
 const shape = { number: exactNumber, hasPlainObjects: true };

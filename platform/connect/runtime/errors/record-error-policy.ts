@@ -13,8 +13,7 @@ export interface RecordErrorSettings {
 }
 
 export type RecordDecision =
-  | { readonly action: "retry"; readonly delayMs: number }
-  | { readonly action: "skip" | "fail" };
+  { readonly action: "retry"; readonly delayMs: number } | { readonly action: "skip" | "fail" };
 
 const retryDelayMsFirst = 300;
 

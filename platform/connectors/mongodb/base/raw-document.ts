@@ -103,7 +103,7 @@ export class RawBson {
     const bytes = this.#bytes;
     const results: T[] = [];
     // Each field is a type byte, a name that ends with a zero byte, and the value. A zero byte ends the list.
-    for (let at = this.#at + 4; bytes[at]; ) {
+    for (let at = this.#at + 4; bytes[at];) {
       let end = at + 1;
       while (bytes[end]) end++;
       const value = new RawBson(bytes, end + 1, bytes[at]);
@@ -119,7 +119,7 @@ export class RawBson {
    */
   get(name: string): RawBson | undefined {
     const bytes = this.#bytes;
-    for (let at = this.#at + 4; bytes[at]; ) {
+    for (let at = this.#at + 4; bytes[at];) {
       let end = at + 1;
       let isSame = true;
       for (; bytes[end]; end++) isSame &&= bytes[end] === name.charCodeAt(end - at - 1);

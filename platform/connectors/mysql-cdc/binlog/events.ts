@@ -167,7 +167,7 @@ function readTransaction(reader: LittleEndianReader, tables: TableMaps): EventBo
     throw new MalformedEvent(`a transaction has the unknown compression ${compression}`);
   const bytes = compression === noCompression ? payload : unpack(payload);
   const events: BinlogEvent[] = [];
-  for (let position = 0; position < bytes.length; ) {
+  for (let position = 0; position < bytes.length;) {
     const header = readHeader(new LittleEndianReader(bytes, position));
     const end = position + header.bytes;
     if (header.bytes < headerBytes || end > bytes.length)

@@ -51,7 +51,7 @@ export class StoredPrograms {
     const changed = new Set(tables.map(keyOf));
     const called = new Set(calls.map(keyOf));
     const left = new Set(this.#programs);
-    for (let count = -1; count !== left.size; ) {
+    for (let count = -1; count !== left.size;) {
       count = left.size;
       for (const program of left) {
         if (!(program.kind === "routine" ? called : changed).has(keyOf(program.name))) continue;

@@ -77,7 +77,7 @@ export class HeldEvents {
       if (bytesRead !== length) throw new Error(`the temporary file of a large transaction in ${tmpdir()} is cut off`);
       position += length;
       const events: PlacedEvent[] = [];
-      for (let at = 0; at < length; ) {
+      for (let at = 0; at < length;) {
         const next = at + prefixBytes + block.readUInt32LE(at + 16);
         const event = decodeAgain(block.subarray(at + prefixBytes, next), tables);
         events.push({ event, start: block.readDoubleLE(at), end: block.readDoubleLE(at + 8) });

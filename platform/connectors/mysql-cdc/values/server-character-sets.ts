@@ -51,7 +51,7 @@ function charactersQuery(charset: string): string {
 function decodingOf(characters: ReadonlyMap<number, string>, canHaveThree: boolean): TextDecoding {
   return (bytes) => {
     let text = "";
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const first = bytes[at]!;
       const length = first < 0x80 || characters.has(first) ? 1 : canHaveThree && first === 0x8f ? 3 : 2;
       text += (at + length > bytes.length ? undefined : characters.get(bytes.readUIntBE(at, length))) ?? "?";

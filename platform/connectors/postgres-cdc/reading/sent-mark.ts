@@ -80,7 +80,7 @@ export class SentMark {
 
   async #write(): Promise<void> {
     this.#isWriting = true;
-    for (let lsn = 0n; lsn !== this.#wantedLsn; ) {
+    for (let lsn = 0n; lsn !== this.#wantedLsn;) {
       lsn = this.#wantedLsn;
       const statement = "SELECT set_config('synchronous_commit', 'off', true), setval($1, $2)";
       await this.#attempt(statement, [this.#sequence, String(lsn)]);

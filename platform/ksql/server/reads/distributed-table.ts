@@ -109,7 +109,7 @@ export class DistributedTable implements TableStore {
     const { parts, request, run, source } = this.#options;
     const { settings } = request;
     const beganMs = parts.context.clock.monotonicMs();
-    for (let attempt = read; ; ) {
+    for (let attempt = read; ;) {
       const instance = this.#running() ?? (await this.#started());
       const page = (await readPartition(instance, source, run, attempt)) ?? (await this.#readFromPeers(attempt));
       if (page !== null) return page;

@@ -29,7 +29,7 @@ class Search {
 
   in(plan: TypePlan, start: number, end: number): string {
     const counts = new Map<FieldPlan, number>();
-    for (let p = start; p < end; ) {
+    for (let p = start; p < end;) {
       let name = "";
       try {
         const tag = readVarint(this.#buffer, p) >>> 0;

@@ -46,7 +46,7 @@ export function skip(buffer: Buffer, position: number, tag: number, end: number,
       `The bytes hold a field ${number} of the unknown form ${wire}, or the end of a group that did not start.`,
     );
   if (depth > protobufLimits.valueDepthMax) tooDeep();
-  for (let p = position; p < end; ) {
+  for (let p = position; p < end;) {
     const inner = readVarint(buffer, p) >>> 0;
     p = cursor.p;
     if (inner === ((number << 3) | 4) >>> 0) return p;

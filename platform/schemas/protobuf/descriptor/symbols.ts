@@ -14,15 +14,7 @@ import { joinName } from "./build.ts";
 import { Sources } from "./sources.ts";
 
 export type SymbolKind =
-  | "package"
-  | "message"
-  | "enum"
-  | "value"
-  | "field"
-  | "oneof"
-  | "extension"
-  | "service"
-  | "method";
+  "package" | "message" | "enum" | "value" | "field" | "oneof" | "extension" | "service" | "method";
 
 export interface Found {
   readonly kind: SymbolKind;
@@ -122,7 +114,7 @@ export class Symbols {
     if (name.startsWith(".")) return this.#see(name.slice(1), visible);
     const dot = name.indexOf(".");
     const first = dot < 0 ? name : name.slice(0, dot);
-    for (let scope = from; scope !== ""; ) {
+    for (let scope = from; scope !== "";) {
       scope = scope.slice(0, Math.max(scope.lastIndexOf("."), 0));
       const found = this.#see(joinName(scope, first), visible);
       if (found === undefined) continue;

@@ -21,7 +21,7 @@ import type { ReadFile } from "./file-source.ts";
 const chunkBytes = 256 * 1024;
 
 async function* chunksOf(handle: FileHandle, start: number): AsyncGenerator<Buffer> {
-  for (let position = start; ; ) {
+  for (let position = start; ;) {
     const { buffer, bytesRead } = await handle.read(Buffer.allocUnsafe(chunkBytes), 0, chunkBytes, position);
     if (bytesRead === 0) return;
     position += bytesRead;

@@ -30,7 +30,7 @@ export function splitLines(chunk: Buffer, from: number, style: LineStyle, isLast
   const text = chunk.toString("latin1");
   const endOf = endFinder(text, style, isLast);
   const lines: FoundLine[] = [];
-  for (let at = from; at < chunk.length; ) {
+  for (let at = from; at < chunk.length;) {
     const { end, count } = endOf(at);
     // A CR at the end of the chunk may be the first half of CRLF.
     if (end === incomplete || (!isLast && end === chunk.length - 1 && chunk[end] === carriageReturn)) break;
@@ -78,7 +78,7 @@ function endFinder(text: string, style: LineStyle, isLast: boolean): (at: number
   /** Whether each quote before `end` belongs to a pair around a whole field, as in most lines that have quotes. */
   const hasOnlyPairs = (at: number, end: number): boolean => {
     const { delimiter, quote } = marks;
-    for (let open = nextQuote(at); open < end; ) {
+    for (let open = nextQuote(at); open < end;) {
       const after = nextQuote(open + 1) + quote!.length;
       if (after > end || (open > at && !text.endsWith(delimiter, open))) return false;
       if (after < end && !text.startsWith(delimiter, after)) return false;

@@ -19,7 +19,7 @@ export function readBatch(
   const skipped = (skips?.records ?? []).filter((one) => one.topic === topic && one.partition === partition);
   const notices: Promise<void>[] = [];
   const watched = skips?.onUnreadable === undefined ? null : watching(input);
-  for (let from = start; from < end; ) {
+  for (let from = start; from < end;) {
     let offset = skipped.reduce((first, one) => (one.offset >= from ? Math.min(first, one.offset) : first), end);
     try {
       reader.read(batch, from, offset, watched ?? input);

@@ -272,7 +272,7 @@ export class JoinSide {
   /** Fills `rows` with the packed rows of a key, in the order of their arrival. Returns the place of the first one; `noPlace` if there is none. */
   #unpack(key: RowKey, rows: JoinRow[]): Place {
     let first = noPlace;
-    for (let place = this.#lastPlaces.get(key) ?? noPlace; place !== noPlace; ) {
+    for (let place = this.#lastPlaces.get(key) ?? noPlace; place !== noPlace;) {
       const { id, matches, previous, row } = this.#packed!.get(place);
       const entry = new JoinRow(row, matches);
       entry.id = id;

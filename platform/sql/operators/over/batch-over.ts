@@ -69,7 +69,7 @@ export class BatchOver extends SingleInput {
 
   *#answerFromDisk(scratch: ScratchStore): Work {
     const sorted = this.#rows.sorted()[Symbol.iterator]();
-    for (let next = sorted.next(); next.done !== true; ) {
+    for (let next = sorted.next(); next.done !== true;) {
       const key = this.#keyOf(next.value.row);
       const rows = new PagedRows(scratch, this.inlineCountMax);
       for (; next.done !== true && areKeysEqual(this.#keyOf(next.value.row), key); next = sorted.next())

@@ -128,7 +128,7 @@ export class ValueOver extends SingleInput {
     const { aggregates, order, unit } = this.#options;
     const totals = this.#totals.get(rows);
     const accumulators = totals ?? aggregates.create();
-    for (let at = totals === undefined ? 0 : from; at < rows.length; ) {
+    for (let at = totals === undefined ? 0 : from; at < rows.length;) {
       let end = at + 1;
       if (unit === "RANGE") while (end < rows.length && order(rows[at]!.row, rows[end]!.row) === 0) end++;
       for (let next = at; next < end; next++) aggregates.add(accumulators, rows[next]!.row);

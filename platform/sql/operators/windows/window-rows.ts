@@ -96,7 +96,7 @@ export class WindowRows {
   /** The caller must remove the rows of each key before it asks for the next one. */
   *#bucketsOnDisk(closesAt: number): Iterable<readonly [key: unknown, rows: readonly Iterable<WindowRow>[]]> {
     let rows = this.#state.onDisk(closesAt, windowRowOf);
-    for (let next = rows.next(); next.done !== true; ) {
+    for (let next = rows.next(); next.done !== true;) {
       const key = this.#bucketKeyOf(next.value);
       const bucket = this.#newBucket();
       let count = 0;

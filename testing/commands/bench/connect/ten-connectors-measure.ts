@@ -33,7 +33,7 @@ export class TenConnectorsMeasure implements ConnectMeasure {
       await using worker = await startWorker(plan);
       await createConnectors(worker, copies);
       for (const copy of copies) copy.append(isQuick ? 100 : 10_000);
-      for (const untilMs = performance.now() + copyMsMax; copies.some((copy) => copy.output !== copy.input); ) {
+      for (const untilMs = performance.now() + copyMsMax; copies.some((copy) => copy.output !== copy.input);) {
         if (performance.now() > untilMs) throw new Error(`no whole copies after ${copyMsMax / 1000} s`);
         await delay(100);
       }

@@ -81,7 +81,7 @@ export function jsonBatches({ batchBytes, codec = "none", hasKeysAndHeaders = fa
   const timestampMs = Date.now();
   return Array.from({ length: batchCount }, () => {
     const builder = new RecordBatchBuilder();
-    for (let lastBytes = 0; builder.sizeBytes + lastBytes <= batchBytes; ) {
+    for (let lastBytes = 0; builder.sizeBytes + lastBytes <= batchBytes;) {
       const before = builder.sizeBytes;
       const headers = [
         { key: "content-type", value: "application/json" },

@@ -81,7 +81,7 @@ export class RequestCycle {
     this.#sequences = new Int32Array(Math.max(...writer.partitions) + 1);
     this.#offsets = new Float64Array(this.#sequences.length).fill(-1);
     // The cycle is longer than what can be in flight, because a frame must not change while the socket still holds it.
-    for (let used = 0; this.#requests.length <= inFlight || used < batches.length; )
+    for (let used = 0; this.#requests.length <= inFlight || used < batches.length;)
       for (let at = 0; at < writer.partitions.length; at += partitionsPerRequest) {
         const partitions = writer.partitions.slice(at, at + partitionsPerRequest);
         const chosen = partitions.map(() => batches[used++ % batches.length]!);

@@ -100,7 +100,7 @@ export async function latency(port: number, perSecond: number, seconds: number):
     if (count > first) socket.write(packets.subarray(first * packetBytes, count * packetBytes));
     await new Promise((resolve) => setTimeout(resolve, 1));
   }
-  for (const endMs = performance.now() + waitMsMax; times.length < count && performance.now() < endMs; )
+  for (const endMs = performance.now() + waitMsMax; times.length < count && performance.now() < endMs;)
     await new Promise((resolve) => setTimeout(resolve, 10));
   socket.destroy();
   if (times.length < count) throw new Error(`${times.length} of ${count} messages were acknowledged`);

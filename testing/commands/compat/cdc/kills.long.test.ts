@@ -146,7 +146,7 @@ describe("kills by turns under change data capture", () => {
     const write = async (writer: number): Promise<void> => {
       const random = randomOf(seed + writer);
       let client = await connect();
-      for (let done = 0; done < statementCount / 2; ) {
+      for (let done = 0; done < statementCount / 2;) {
         const size = 1 + random(20);
         const end = random(10) === 0 ? "ROLLBACK" : "COMMIT";
         const statements = Array.from({ length: size }, () => statement(random, writer));

@@ -83,7 +83,7 @@ export class Capture {
   /** Polls until a new record is the wanted one. Rejects if the task fails. */
   async until(isWanted: (record: SourceRecord) => boolean): Promise<void> {
     if (this.#running === null) await this.restart();
-    for (let isFound = false; !isFound; )
+    for (let isFound = false; !isFound;)
       try {
         const polled = await this.#running!.task.poll();
         this.records.push(...polled);

@@ -46,7 +46,7 @@ const format = "%p %o %T %K %S %h\n%k%s\n";
 /** What `format` printed. Headers are text, `name=value` with commas between; `NULL` is a null value. */
 function parsed(bytes) {
   const records = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const end = bytes.indexOf(0x0a, at);
     // A header may hold any byte, but those of the fixture have no newline before a zero byte.
     const line = bytes.subarray(at, end);

@@ -38,7 +38,7 @@ await runWorkload(
   { processes: ["application"], stepCount: 4, stepMs: 500, name: `read ${recordCount} stored records` },
   async () => {
     consumer.seekToBeginning();
-    for (let left = recordCount; left > 0; ) {
+    for (let left = recordCount; left > 0;) {
       const messages = await consumer.poll(1000);
       for (const { value } of messages) ok(value);
       left -= messages.length;

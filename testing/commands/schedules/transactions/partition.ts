@@ -138,7 +138,7 @@ export class WorldPartition {
     assert.equal(lastStableOffset, firstOpen ?? logEndOffset, "the last stable offset is before the first open record");
     const from = Math.floor(lastStableOffset * share);
     const seen: string[] = [];
-    for (let offset = from; offset < lastStableOffset; ) {
+    for (let offset = from; offset < lastStableOffset;) {
       const slice = this.log.read(offset as Offset, { bytesMax, upTo: lastStableOffset, minOneBatch: true });
       assert.equal(slice.kind, "slice");
       if (slice.kind !== "slice") return;

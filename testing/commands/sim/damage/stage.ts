@@ -45,7 +45,7 @@ export class Stage {
 
   async pass(ms: number): Promise<void> {
     const { world } = this;
-    for (const endMs = world.nowMs + ms; world.nowMs < endMs; ) {
+    for (const endMs = world.nowMs + ms; world.nowMs < endMs;) {
       if (this.areClientsHeld)
         for (const client of this.#parts.clients.processes.values())
           client.pausedUntilMs = world.nowMs + 2 * lookEveryMs;

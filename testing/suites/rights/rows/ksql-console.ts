@@ -9,7 +9,7 @@ export async function runInConsole(world: World, actor: Actor, statements: strin
   const post = (path: string, body: unknown) => world.send(actor, "console", { method: "POST", path, body });
   const session = { properties: fromStart, variables: {} };
   let text = "";
-  for (let request: object = { dialect: "ksql", statements, session }; ; ) {
+  for (let request: object = { dialect: "ksql", statements, session }; ;) {
     const response = await post("/api/query", request);
     text += response.text;
     if (response.status !== 200) return { ...response, text };

@@ -28,7 +28,7 @@ const consumer = await connected(
 await measure({
   importMs,
   async produce(count) {
-    for (let sent = 0; sent < count; ) {
+    for (let sent = 0; sent < count;) {
       try {
         lists.produce(topic, null, value);
         sent++;
