@@ -33,15 +33,17 @@ export async function createAuthority(nowMs: number, id = serialNumber().slice(-
 }
 
 /**
- * Returns the authority with new dates if half of its life is over, or if it is not valid yet; otherwise null. Its name
- * and key stay, so a client with a copy of the former certificate trusts the broker until `formerEndMs`.
+ * Returns the authority with new dates if half of its life is over, if it is not valid yet, or if it has no key identifier;
+ * otherwise null. Its name and key stay, so a client with a copy of the former certificate trusts the broker until `formerEndMs`.
  */
 export async function renewedAuthority(authority: PemPair, nowMs: number) {
-  const { notAfter, notBefore, publicKey, subject } = new x509.X509Certificate(authority.certificate);
+  const former = new x509.X509Certificate(authority.certificate);
+  const { notAfter, notBefore, publicKey, subject } = former;
   const formerEndMs = notAfter.getTime();
   const isDue = nowMs < notBefore.getTime() || formerEndMs - nowMs < (authorityDays / 2) * dayMs;
+  const lacksKeyId = former.getExtension(x509.SubjectKeyIdentifierExtension) === null;
   // An authority that the user has put into the folder is the user's to renew.
-  if (!isDue || !subject.startsWith(authorityName)) return null;
+  if (!(isDue || lacksKeyId) || !subject.startsWith(authorityName)) return null;
   const keys = {
     publicKey: await webcrypto.subtle.importKey("spki", publicKey.rawData, algorithm, true, ["verify"]),
     privateKey: await webcrypto.subtle.importKey("pkcs8", derOf(authority.privateKey), algorithm, true, ["sign"]),
@@ -57,7 +59,7 @@ async function signAuthority(name: string, keys: webcrypto.CryptoKeyPair, nowMs:
     serialNumber: serialNumber(),
     notBefore: new Date(nowMs - dayMs),
     notAfter: new Date(nowMs + authorityDays * dayMs),
-    extensions: authorityExtensions(1),
+    extensions: [...authorityExtensions(1), await x509.SubjectKeyIdentifierExtension.create(keys.publicKey)],
   });
   return pemOf(certificate, keys);
 }
@@ -68,24 +70,34 @@ const authorityExtensions = (pathLength: number): x509.Extension[] => [
   new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign | x509.KeyUsageFlags.cRLSign, true),
 ];
 
+/** Strict clients, such as Python's, require a key identifier in each authority, and that of the issuer in whatever it signs. */
+async function keyIdOf(certificate: x509.X509Certificate): Promise<string> {
+  const own = certificate.getExtension(x509.SubjectKeyIdentifierExtension);
+  return (own ?? (await x509.SubjectKeyIdentifierExtension.create(certificate.publicKey))).keyId;
+}
+
 /**
  * Signs an authority's certificate with another authority. A broker that sends the result after its own certificate is
  * trusted by the clients of both. Returns null if `signer` is the user's own, or of a release that did not allow this.
  */
 export async function crossCertificate(certificate: string, signer: PemPair): Promise<string | null> {
-  const { publicKey, subject } = new x509.X509Certificate(certificate);
+  const own = new x509.X509Certificate(certificate);
   const issuer = new x509.X509Certificate(signer.certificate);
   if (!issuer.subject.startsWith(`${authorityName} `)) return null;
   const signed = await x509.X509CertificateGenerator.create({
-    subject,
-    publicKey,
+    subject: own.subject,
+    publicKey: own.publicKey,
     issuer: issuer.subject,
     signingAlgorithm: algorithm,
     signingKey: await webcrypto.subtle.importKey("pkcs8", derOf(signer.privateKey), algorithm, false, ["sign"]),
     serialNumber: serialNumber(),
     notBefore: issuer.notBefore,
     notAfter: issuer.notAfter,
-    extensions: authorityExtensions(0),
+    extensions: [
+      ...authorityExtensions(0),
+      new x509.SubjectKeyIdentifierExtension(await keyIdOf(own)),
+      new x509.AuthorityKeyIdentifierExtension(await keyIdOf(issuer)),
+    ],
   });
   return `${signed.toString("pem")}\n`;
 }
@@ -113,6 +125,7 @@ export async function createBrokerCertificate(
       new x509.BasicConstraintsExtension(false, undefined, true),
       new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth, x509.ExtendedKeyUsage.clientAuth]),
       new x509.SubjectAlternativeNameExtension(names),
+      new x509.AuthorityKeyIdentifierExtension(await keyIdOf(issuer)),
     ],
   });
   return pemOf(certificate, keys);
