@@ -44,10 +44,7 @@ test.each([...partitions.entries()])(
     const filtered = (await writeEveryType(readers, config)).filter((name) => at === 0 || partitionBy.includes(name));
     for (const reader of ["duckdb", "pyiceberg"] as const) {
       expect(await readers.differences(reader, table), reader).toEqual([]);
-      // DuckDB 1.5 looks for a moment before 1970 in the wrong day's partition. Spark and pyiceberg find it.
-      const known =
-        reader === "duckdb" && partitionBy.includes("day(seen)") ? [["seen", "1969-12-31 23:59:59.999000+00:00"]] : [];
-      expect(await readers.missed(reader, table, filtered), reader).toEqual(known);
+      expect(await readers.missed(reader, table, filtered), reader).toEqual([]);
     }
   },
 );

@@ -49,7 +49,8 @@ async function attached(user: string, reader: "duckdb" | "pyiceberg", ...lines: 
   return (await run(python, ["-c", [program, ...lines].join("\n")], { env })).output.trim();
 }
 
-const sumOf = (table: string): string => `print(duckdb.sql("SELECT sum(cents) FROM blum.lake.${table}").fetchone()[0])`;
+const sumOf = (table: string): string =>
+  `print(duckdb.sql("SELECT sum(cents) FROM blum.lake.${table}").fetchall()[0][0])`;
 
 test("a reader gets the files of a shared table from the catalog, and no others", slow, async () => {
   for (const [topic, cents] of Object.entries({ red_sales: 42, red_wages: 7 })) {
