@@ -18,7 +18,9 @@ export async function shortenLibraryChunks(root: string, metafile: Metafile, lin
     const options = { compress: false, mangle: { toplevel: false, keepNames: true } };
     const { code, errors } = await minify(file, await readFile(path, "utf8"), options);
     if (errors.length > 0) throw new Error(`${file} cannot be minified: ${errors[0]!.message}`);
-    await writeFile(path, (await transform(code, { minifyWhitespace: true, target: "node20", lineLimit })).code);
+    // The drivers' tables of character sets would be twice as large with escapes.
+    const printed = await transform(code, { minifyWhitespace: true, target: "node20", charset: "utf8", lineLimit });
+    await writeFile(path, printed.code);
   }
   return metafile;
 }
