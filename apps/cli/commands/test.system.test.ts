@@ -47,7 +47,8 @@ admin.connect().then(() => admin.fetchTopicMetadata({ topics: ["orders"] })).the
 
 describe.skipIf(!existsSync(join(root, "dist", "blum.mjs")))("blum test", () => {
   test("the command finds its cluster and topics; its exit code is passed on", async () => {
-    const program = [process.execPath, "-e", kafkajsProgram];
+    // KafkaJS sets a timer with a negative delay, about which newer versions of Node warn.
+    const program = [process.execPath, "--disable-warning=TimeoutNegativeWarning", "-e", kafkajsProgram];
     expect(await blumTest(["--topic", "orders:3", "--", ...program])).toEqual({ code: 7, output: "3 true\n" });
   });
 
