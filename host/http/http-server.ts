@@ -12,7 +12,7 @@ import { chooseProtocol, readFirstBytes } from "./first-bytes.ts";
 import { type HttpHandler, type HttpServerLimits, requestsPerConnectionMax } from "./http-limits.ts";
 import type { Http2Connection } from "./http2-connection.ts";
 import { type PortChannel, receivePort } from "./port-channel.ts";
-import { isForWebSocket, refusableUpgrade, withoutUpgrade } from "./upgraded.ts";
+import { hasBody, refusableUpgrade, withoutUpgrade } from "./upgraded.ts";
 
 export { type HttpHandler, type HttpServerLimits, restMsMax } from "./http-limits.ts";
 
@@ -88,10 +88,10 @@ export class HttpServer {
   constructor(limits: HttpServerLimits, handler: HttpHandler) {
     this.limits = limits;
     this.handler = handler;
-    // Node 26 reads the body of a request that it has taken for an upgrade, which `withoutUpgrade` then cannot parse again. Node 20 ignores this option.
+    // For an upgrade with a body, Node 26 consumes the body and may hand over a stream that is no socket. Node 20 does neither, and ignores this option.
     const upgradeChoice = {
       shouldUpgradeCallback: (request: IncomingMessage) =>
-        this.server.listenerCount("upgrade") > 0 && isForWebSocket(request),
+        this.server.listenerCount("upgrade") > 0 && !hasBody(request),
     };
     this.server = createServer({
       headersTimeout: limits.headersMsMax,
@@ -230,8 +230,8 @@ export class HttpServer {
   private acceptUpgrades(): void {
     if (this.server.listenerCount("upgrade") > 0) return;
     this.server.on("upgrade", (request: IncomingMessage, socket: Socket, first: Buffer) => {
-      const { "sec-websocket-protocol": protocols = "" } = request.headers;
-      if (!isForWebSocket(request)) return withoutUpgrade(this.server, request, socket, first);
+      const { "sec-websocket-protocol": protocols = "", upgrade } = request.headers;
+      if (upgrade?.toLowerCase() !== "websocket") return withoutUpgrade(this.server, request, socket, first);
       const isOther = this.other !== null && protocols.split(/ *, */).includes(this.other.webSocketProtocol);
       if (isOther && !this.isStopping) this.openOther!(request, socket, first);
       else if (!isOther && this.upgradeHandler !== null)

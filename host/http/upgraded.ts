@@ -32,7 +32,8 @@ export function takeUpgrade(
   return { socket, first };
 }
 
-export const isForWebSocket = ({ headers }: IncomingMessage): boolean => headers.upgrade?.toLowerCase() === "websocket";
+export const hasBody = ({ headers }: IncomingMessage): boolean =>
+  headers["transfer-encoding"] !== undefined || Number(headers["content-length"] ?? 0) > 0;
 
 /**
  * Handles a request for a protocol that the server does not have as an ordinary HTTP request. Some HTTP clients, such as Java's, ask for HTTP/2 with their

@@ -1,6 +1,8 @@
 // Tests topics as streams: server-sent events and WebSockets.
 import { once } from "node:events";
 import { type IncomingMessage, request } from "node:http";
+import { connect } from "node:net";
+import { text } from "node:stream/consumers";
 import { Admin, Producer } from "@blumfeld/client";
 import type { RunningService } from "@blumfeld/service";
 import { type Subject, startMsMax, startSubject } from "@blumfeld/testing/suites/client/subject.ts";
@@ -244,10 +246,16 @@ test("pages of other sites, topics that are not there, requests for other protoc
   const rest = new RestClient(proxy.url);
   const body = '{"records":[{"value":1}]}';
   const head = `POST /topics/events HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/vnd.kafka.json.v2+json\r\nContent-Length: ${body.length}`;
-  const answer = await rest.raw(
-    `${head}\r\nConnection: Upgrade, HTTP2-Settings\r\nUpgrade: h2c\r\nHTTP2-Settings: AAMAAABk\r\n\r\n${body}GET / HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n`,
-  );
-  expect(answer.match(/HTTP\/1\.1 200 OK/g)).toHaveLength(2);
+  const upgrade = "Connection: Upgrade, HTTP2-Settings\r\nUpgrade: h2c\r\nHTTP2-Settings: AAMAAABk";
+  const last = "GET / HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
+  const pipelined = await rest.raw(`GET / HTTP/1.1\r\nHost: localhost\r\n${upgrade}\r\n\r\n${last}`);
+  expect(pipelined.match(/HTTP\/1\.1 200 OK/g)).toHaveLength(2);
+  // Java's client waits for the response to a POST, and then goes on with the same connection.
+  const socket = connect(Number(new URL(proxy.url).port), "127.0.0.1");
+  socket.write(`${head}\r\n${upgrade}\r\n\r\n${body}`);
+  await once(socket, "readable");
+  socket.write(last);
+  expect((await text(socket)).match(/HTTP\/1\.1 200 OK/g)).toHaveLength(2);
   for (const from of ["someday", "begin%201"])
     expect(await rest.ask("GET", `${cluster}/topics/events/records?from=${from}`)).toMatchObject({ status: 400 });
 });
