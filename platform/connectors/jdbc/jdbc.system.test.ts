@@ -2,12 +2,12 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { checkDatabase } from "@blumfeld/testing/suites/connect/jdbc-checks.ts";
-import Database from "libsql";
+import { sharedSqlite } from "@blumfeld/testing/support/sqlite-file.ts";
 import { afterAll } from "vitest";
 
 const folder = mkdtempSync(join(tmpdir(), "blumfeld-jdbc-"));
 const file = join(folder, "shop.db");
-const database = new Database(file);
+const database = sharedSqlite(file);
 afterAll(() => {
   database.close();
   rmSync(folder, { recursive: true, force: true });
@@ -23,13 +23,7 @@ checkDatabase({
   async execute(sql) {
     // A connection to SQLite does not notice that another connection has altered a table until it reads something. ALTER TABLE alone is not enough, so this
     // query reads something first.
-    database.prepare("SELECT count(*) FROM sqlite_master").get();
-    const statement = database.prepare(sql);
-    if (!statement.reader) {
-      statement.run();
-      return [];
-    }
-    const rows = statement.raw(true).safeIntegers(true).all() as unknown[][];
-    return rows.map((row) => row.map((value) => (value === null ? null : String(value))));
+    database.texts("SELECT count(*) FROM sqlite_master");
+    return database.texts(sql);
   },
 });

@@ -6,7 +6,7 @@ import { fileURLToPath } from "node:url";
 import { Decimal, decimal, schemaOf } from "@blumfeld/connect";
 import { seededRandom } from "@blumfeld/core/base";
 import { type Change, type ChangeTopics, startChangeTopics } from "@blumfeld/testing/support/sql-change-topics.ts";
-import Database from "libsql";
+import { sharedSqlite } from "@blumfeld/testing/support/sqlite-file.ts";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { scalarFunction, sql } from "../functions/user/index.ts";
 import type { SqlEngine, SqlEngineOptions } from "./engine.ts";
@@ -31,8 +31,8 @@ const orderColumns = {
 /** A folder for the jobs' state, and a database with the table `revenue`. */
 function workplace(definition: string) {
   const folder = mkdtempSync(join(tmpdir(), "sql-changes-"));
-  const database = new Database(join(folder, "shop.db"));
-  database.exec(`PRAGMA journal_mode = WAL; PRAGMA busy_timeout = 30000; CREATE TABLE revenue (${definition})`);
+  const database = sharedSqlite(join(folder, "shop.db"));
+  database.execute(`PRAGMA journal_mode = WAL; PRAGMA busy_timeout = 30000; CREATE TABLE revenue (${definition})`);
   const engines: SqlEngine[] = [];
   onTestFinished(async () => {
     for (const engine of engines) await engine.close();
@@ -44,7 +44,10 @@ function workplace(definition: string) {
     database,
     jdbc: `'connector' = 'jdbc', 'url' = 'jdbc:sqlite:${join(folder, "shop.db")}', 'table-name' = 'revenue'`,
     lines: (): string[] =>
-      (database.prepare("SELECT * FROM revenue").raw().all() as unknown[][]).map((row) => row.join(" ")).sort(),
+      database
+        .texts("SELECT * FROM revenue")
+        .map((row) => row.join(" "))
+        .sort(),
     engine(options: SqlEngineOptions = {}): SqlEngine {
       engines.push(topics.engine({ directory: join(folder, "jobs"), ...options }));
       return engines.at(-1)!;
@@ -260,12 +263,12 @@ test("a savepoint of release 90a4e0ac, which has no rows by key, is resumed, and
 
 test("rows that a checkpoint has stored, but the database has refused, are written after the restart", async () => {
   const place = workplace("city TEXT PRIMARY KEY, n INTEGER");
-  place.database.exec("CREATE TRIGGER closed BEFORE INSERT ON revenue BEGIN SELECT RAISE(ABORT, 'closed'); END");
+  place.database.execute("CREATE TRIGGER closed BEFORE INSERT ON revenue BEGIN SELECT RAISE(ABORT, 'closed'); END");
   const engine = place.engine();
   await topics.write({ ...stored, topic: "refused" }, firstChanges);
   await run(engine, {}, countsByCity("refused", `${place.jdbc}, 'sink.max-retries' = '0'`));
   await expect.poll(() => engine.jobs.all()[0]!.status.restarts, patiently).toBeGreaterThan(0);
-  place.database.exec("DROP TRIGGER closed");
+  place.database.execute("DROP TRIGGER closed");
   await expect.poll(place.lines, patiently).toEqual(["Bern 2", "Linz 1"]);
 });
 

@@ -8,8 +8,8 @@ import { join } from "node:path";
 import { Producer } from "@blumfeld/client";
 import { startConnect } from "@blumfeld/connect";
 import { connectors } from "@blumfeld/connectors";
-import Database from "libsql";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { sharedSqlite } from "../../support/sqlite-file.ts";
 import { type Subject, startMsMax, startSubject } from "../client/subject.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "blumfeld-manuals-"));
@@ -31,9 +31,9 @@ function configsIn(page: string): Map<string, Record<string, string>> {
 
 test("rows go where the manuals say", async () => {
   const [from, to] = ["from.db", "to.db"].map((name) => join(folder, name)) as [string, string];
-  const shop = new Database(from);
-  shop.exec("CREATE TABLE orders (id INTEGER PRIMARY KEY, item TEXT NOT NULL, updated_at TIMESTAMP NOT NULL)");
-  shop.exec("INSERT INTO orders VALUES (1, 'pear', '2024-01-01 10:00:00'), (2, 'plum', '2024-01-01 10:00:01')");
+  const shop = sharedSqlite(from);
+  shop.execute("CREATE TABLE orders (id INTEGER PRIMARY KEY, item TEXT NOT NULL, updated_at TIMESTAMP NOT NULL)");
+  shop.execute("INSERT INTO orders VALUES (1, 'pear', '2024-01-01 10:00:00'), (2, 'plum', '2024-01-01 10:00:01')");
 
   const requests: string[] = [];
   const api = createServer(async (request, response) => {
@@ -82,23 +82,23 @@ test("rows go where the manuals say", async () => {
   await put("shop-tables", configs["shop-tables"]);
   await put("shop-copy", configs["shop-copy"]);
 
-  const copy = new Database(to);
+  const copy = sharedSqlite(to);
   const soon = { timeout: 60_000, interval: 100 };
-  const rows = (): unknown => copy.prepare('SELECT id, item FROM "shop-orders" ORDER BY id').raw(true).all();
+  const rows = (): unknown => copy.texts('SELECT id, item FROM "shop-orders" ORDER BY id');
   await vi.waitFor(
     () =>
       expect(rows()).toEqual([
-        [1, "pear"],
-        [2, "plum"],
+        ["1", "pear"],
+        ["2", "plum"],
       ]),
     soon,
   );
-  shop.exec("UPDATE orders SET item = 'quince', updated_at = '2024-01-01 10:00:02' WHERE id = 1");
+  shop.execute("UPDATE orders SET item = 'quince', updated_at = '2024-01-01 10:00:02' WHERE id = 1");
   await vi.waitFor(
     () =>
       expect(rows()).toEqual([
-        [1, "quince"],
-        [2, "plum"],
+        ["1", "quince"],
+        ["2", "plum"],
       ]),
     soon,
   );
