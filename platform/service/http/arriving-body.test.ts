@@ -61,5 +61,8 @@ test("a waiting read fails if the request closes without an error before its end
   const message = new PassThrough();
   const read = new ArrivingBody(message as unknown as IncomingMessage, systemTimers).next();
   message.destroy();
-  await expect(read).rejects.toThrow("the request ended before its body was complete");
+  await expect(read).rejects.toMatchObject({
+    message: "the request ended before its body was complete",
+    code: "ERR_STREAM_PREMATURE_CLOSE",
+  });
 });

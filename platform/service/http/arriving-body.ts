@@ -29,8 +29,7 @@ export class ArrivingBody implements AsyncIterableIterator<readonly Buffer[]> {
   #listen(): void {
     const request = this.#request;
     this.#isListening = true;
-    const gone = "the request ended before its body was complete";
-    if (request.destroyed) this.#fail(new Error(gone));
+    if (request.destroyed) this.#fail(clientGone());
     request.on("data", (chunk: Buffer) => {
       this.#chunks.push(chunk);
       this.#bytes += chunk.length;
@@ -45,7 +44,7 @@ export class ArrivingBody implements AsyncIterableIterator<readonly Buffer[]> {
     request.on("error", (error) => this.#fail(error));
     request.on("close", () => {
       // An error is expensive, and its stack trace keeps the request alive.
-      if (!this.#isEnded) this.#fail(new Error(gone));
+      if (!this.#isEnded) this.#fail(clientGone());
     });
   }
 
@@ -80,3 +79,7 @@ export class ArrivingBody implements AsyncIterableIterator<readonly Buffer[]> {
     this.#wake?.();
   }
 }
+
+/** By its code, the service knows that this is no failure of its own, and logs no error. */
+const clientGone = (): Error =>
+  Object.assign(new Error("the request ended before its body was complete"), { code: "ERR_STREAM_PREMATURE_CLOSE" });
