@@ -66,14 +66,18 @@ class Writers(unittest.TestCase):
             for table in ("debits", "credits"):
                 self.duck.execute(f"INSERT INTO lake.shop.{table} VALUES ({key}, 0)")
 
+        # After a conflict, DuckDB repeats a commit that only inserts, unless the tables forbid that.
+        begin(3)
+        catalog.load_table("shop.credits").append(rows((8, 80)))
+        self.duck.execute("COMMIT")
+        for table in ("debits", "credits"):
+            catalog.load_table(f"shop.{table}").transaction().set_properties({"commit.retry.num-retries": "0"}).commit_transaction()
         for table in ("debits", "credits"):
             begin(2)
             catalog.load_table(f"shop.{table}").append(rows((9, 90)))
             self.assertRaisesRegex(duckdb.Error, "409|Conflict", self.duck.execute, "COMMIT")
-        begin(3)
-        self.duck.execute("COMMIT")
-        for table in ("debits", "credits"):
-            self.expect(table, (1, 10), (3, 0), (9, 90))
+        self.expect("debits", (1, 10), (3, 0), (9, 90))
+        self.expect("credits", (1, 10), (3, 0), (8, 80), (9, 90))
 
     def test_duckdb_creates_a_table_in_a_transaction(self):
         self.duck.execute("BEGIN")
@@ -86,30 +90,14 @@ class Writers(unittest.TestCase):
         self.duck.execute("COMMIT")
         self.expect("staged", (1, 10, None))
 
-    def test_duckdb_splits_a_transaction_that_creates_a_table(self):
-        """The manual warns of this. If a newer DuckDB sends one request, remove the warning."""
+    def test_duckdb_refuses_a_transaction_that_it_would_have_to_split(self):
         self.create("open")
         self.duck.execute("BEGIN")
         self.create("archived")
-        self.duck.execute("INSERT INTO lake.shop.open VALUES (2, 20)")
-        self.duck.execute("CALL enable_logging('HTTP')")
-        self.duck.execute("COMMIT")
-        sent = self.duck.execute("SELECT request.url FROM duckdb_logs_parsed('HTTP') WHERE request.type = 'POST'")
-        commits = [target.split("/")[-1] for (target,) in sent.fetchall() if "/v1/" in target]
-        self.assertCountEqual(commits, ["open", "archived"])
-
-    def test_a_split_transaction_is_never_half_committed_in_silence(self):
-        # Which table DuckDB commits first depends on the names.
-        for old, new in (("a1", "z1"), ("z2", "a2"), ("m3", "n3"), ("n4", "m4")):
-            self.create(old)
-            self.duck.execute("BEGIN")
-            self.create(new)
-            self.duck.execute(f"INSERT INTO lake.shop.{old} VALUES (2, 20)")
-            catalog.load_table(f"shop.{old}").append(rows((9, 90)))
-            with self.assertRaises(duckdb.Error) as refused:
-                self.duck.execute("COMMIT")
-            if catalog.table_exists(f"shop.{new}"):
-                self.assertIn(f"has just committed shop.{new}", str(refused.exception))
+        self.assertRaisesRegex(duckdb.Error, "atomically", self.duck.execute, "INSERT INTO lake.shop.open VALUES (2, 20)")
+        self.duck.execute("ROLLBACK")
+        self.assertFalse(catalog.table_exists("shop.archived"))
+        self.expect("open", (1, 10))
 
     def test_without_staging_duckdb_commits_all_rows_or_none(self):
         self.duck = connect(", STAGE_CREATE_TABLES false")
