@@ -8,7 +8,7 @@ import { GatewayClient, listJobs } from "@blumfeld/sql/client";
 import { runBlumWith } from "../../../../support/run-blum.ts";
 import { readSqlExample, sqlExampleNames } from "../../../examples/run-example.ts";
 import type { Check } from "../../runner/checks.ts";
-import { javaCommand } from "../../runner/kafka.ts";
+import { fetchJava17 } from "../../runner/java.ts";
 import { run } from "../../runner/process.ts";
 import { type FlinkGateway, javaArguments } from "./flink-gateway.ts";
 import { movedScripts } from "./moved-scripts.ts";
@@ -107,7 +107,7 @@ async function jdbcCheck(flinkUrl: string, ourUrl: string, folder: string): Prom
   const file = join(folder, "jdbc-statements.sql");
   writeFileSync(file, [...jdbcStatements, refusedStatement].join("\n"));
   const args = [...(await javaArguments()), "JdbcQueries", file, new URL(flinkUrl).host, new URL(ourUrl).host];
-  const { code, output } = await run(javaCommand(), args, { deadlineMs: jdbcMsMax });
+  const { code, output } = await run(join(await fetchJava17(), "java"), args, { deadlineMs: jdbcMsMax });
   const [, flink = "", ours = ""] = output.split(/^== .*\n/m);
   // The driver may refuse only the one statement. Otherwise equal answers could be two failures.
   if (code !== 0 || flink.match(/Exception$/gm)?.length !== 1) return { name, ok: false, why: output };
