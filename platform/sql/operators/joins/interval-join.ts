@@ -62,6 +62,8 @@ export class IntervalJoin extends SeveralInputs {
   readonly #cleanups: KeyTimers;
   /** For each side, the time up to which its rows have expired. */
   readonly #expiredUntil: [number, number] = [0, 0];
+  /** How far the join's watermark stays behind. A waiting row is sent with its own time, and would otherwise be late for a window that follows. */
+  readonly #delayMs: number;
 
   constructor(options: IntervalJoinOptions) {
     super(2);
@@ -71,6 +73,8 @@ export class IntervalJoin extends SeveralInputs {
       { ...left, beforeMs: upperMs, afterMs: -lowerMs },
       { ...right, beforeMs: -lowerMs, afterMs: upperMs },
     ];
+    const waits = this.#sides.map(({ afterMs, keepsAll }) => afterMs + (keepsAll ? options.cleanupIntervalMs + 1 : 0));
+    this.#delayMs = Math.max(0, ...waits);
     const joinKeyOf = ({ row, side }: WaitingRow): RowKey | undefined => this.#sides[side].keyOf(row);
     const stored: RowsByTimeOptions<WaitingRow> = {
       save: ({ isMatched, row, side, time }) => [side, row, time, isMatched],
@@ -98,8 +102,9 @@ export class IntervalJoin extends SeveralInputs {
   }
 
   protected override advance(time: number): void {
-    if (this.#cleanups.isDue(time)) this.release(this.#cleanUp(time), time);
-    else super.advance(time);
+    const sentTime = time === endOfInput ? time : time - this.#delayMs;
+    if (this.#cleanups.isDue(time)) this.release(this.#cleanUp(time), sentTime);
+    else super.advance(sentTime);
   }
 
   get #time(): number {

@@ -1,4 +1,5 @@
 // Finds out how far apart the event times of two joined rows may be, from conditions such as `l.t >= r.t - INTERVAL '5' MINUTE`.
+import { dayMs } from "@blumfeld/core/java";
 import { compile, type RunContext, type TypedExpression } from "../../expressions/index.ts";
 import type { Value } from "../../values/value.ts";
 import type { PlanColumn } from "../base/column.ts";
@@ -15,17 +16,21 @@ export interface TimeBounds {
 
 interface TimePlus {
   readonly column: number;
-  readonly ms: number;
+  /** The two differ for months, which have no fixed length. */
+  readonly leastMs: number;
+  readonly mostMs: number;
 }
 
-/** Months have no fixed length, although they may have the same one at two times. */
 const hasMonths = (expression: TypedExpression): boolean =>
   expression.type.kind === "INTERVAL_MONTH" || (expression.kind === "call" && expression.args.some(hasMonths));
+
+/** From the days of a cycle of leap years, months have all their lengths. A century without a leap day changes them by one more day. */
+const leapCycleDays = 4 * 365 + 1;
 
 /** Recognizes a time attribute plus a constant, such as `r.t - INTERVAL '5' MINUTE`. Null for other expressions. */
 function timePlus(expression: TypedExpression, columns: readonly PlanColumn[], constants: RunContext): TimePlus | null {
   const [column, ...more] = [...columnsOf(expression)];
-  if (column === undefined || more.length > 0 || columns[column]!.time === null || hasMonths(expression)) return null;
+  if (column === undefined || more.length > 0 || columns[column]!.time === null) return null;
   const compute = compile(expression, constants);
   const msAt = (time: number): number => {
     const row: Value[] = [];
@@ -35,7 +40,10 @@ function timePlus(expression: TypedExpression, columns: readonly PlanColumn[], c
   // The expression must add a constant to the time. To check this, it is computed for two different times: it must add the same number to both.
   const ms = msAt(1_000_000_000_000);
   const other = msAt(1_600_000_123_456);
-  return ms === other ? { column, ms } : null;
+  if (!hasMonths(expression)) return ms === other ? { column, leastMs: ms, mostMs: ms } : null;
+  if ((ms - other) % dayMs !== 0) return null;
+  const lengths = Array.from({ length: leapCycleDays }, (_, day) => msAt(1_000_000_000_000 + day * dayMs));
+  return { column, leastMs: Math.min(...lengths) - dayMs, mostMs: Math.max(...lengths) + dayMs };
 }
 
 /**
@@ -60,9 +68,8 @@ export function timeBoundsOf(
     const { name } = condition.fn;
     const isUpper = name.startsWith("<") === isLeftFirst;
     const strict = name === "<" || name === ">" ? 1 : 0;
-    const difference = right.ms - left.ms;
-    if (name === "=" || isUpper) upperMs = Math.min(upperMs, difference - strict);
-    if (name === "=" || !isUpper) lowerMs = Math.max(lowerMs, difference + strict);
+    if (name === "=" || isUpper) upperMs = Math.min(upperMs, right.mostMs - left.leastMs - strict);
+    if (name === "=" || !isUpper) lowerMs = Math.max(lowerMs, right.leastMs - left.mostMs + strict);
     times = [left.column, right.column];
   }
   if (times === null || !Number.isFinite(lowerMs) || !Number.isFinite(upperMs)) return null;
