@@ -45,14 +45,24 @@ export function typeExpression(node: ExpressionNode, scope: Scope): TypedExpress
     case "field":
       return fieldOf(typeExpression(node.value, scope), node.name, node.at);
     case "cast":
-      return castTo(typeExpression(node.value, scope), node.type, node.isTry, node.at);
+      return withHiddenNulls(castTo(typeExpression(node.value, scope), node.type, node.isTry, node.at));
     case "case":
-      return typeCase(node, scope);
+      return withHiddenNulls(typeCase(node, scope));
     case "call":
-      return typeCall(node, scope);
+      return withHiddenNulls(typeCall(node, scope));
     default:
       throw misplaced(node.kind, node.at);
   }
+}
+
+const hidesNulls = (expression: TypedExpression): boolean =>
+  expression.type.hidesNulls === true ||
+  (expression.kind === "call" && expression.at === null && expression.args.some(hidesNulls));
+
+/** A call may be null if one of its arguments may, whatever their types declare. */
+function withHiddenNulls(expression: TypedExpression): TypedExpression {
+  if (expression.kind !== "call" || expression.type.nullable || !expression.args.some(hidesNulls)) return expression;
+  return { ...expression, type: { ...expression.type, hidesNulls: true } };
 }
 
 /** Like `typeExpression`, but refuses a bare NULL, which has no type of its own. */

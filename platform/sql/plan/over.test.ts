@@ -100,6 +100,8 @@ describe("arguments of another type than the column", () => {
     ["LEAD(CAST(id AS DOUBLE), 1, 0.5) OVER (ORDER BY id)", [1, 2, 3, 0.5]],
     ["LAG(id, 1, '-7') OVER (ORDER BY id)", [-7, 0, 1, 2]],
     ["COALESCE(LAG(price, 1, 0) OVER (ORDER BY id), price)", ["0.00", "0.10", "1.10", "1.10"]],
+    ["COALESCE(LAG(price, 1, 0) OVER (ORDER BY id) * 2E0 + 1, 9)", [1, 1.2, 9, 3.2]],
+    ["COALESCE(CAST(LAG(price, 1, 0) OVER (ORDER BY id) AS DOUBLE), 9)", [0, 0.1, 9, 1.1]],
     ["LAG(ARRAY['a'], 1, ARRAY['long']) OVER (ORDER BY id)", [["long"], ["a"], ["a"], ["a"]]],
     ["IFNULL(LAG(CAST(price AS STRING), 1, 'x') OVER (ORDER BY id), 'y')", ["x", "0.10", "y", "1.10"]],
     ["COUNT(*) OVER (ORDER BY 9000000000000000000 + id RANGE 1 PRECEDING)", ["1", "2", "2", "2"]],
