@@ -37,6 +37,7 @@ jobs:
       # Debian's versions of these are too old. conda-forge's Maven is too, so it only fetches the newer one.
       - run: |
           micromamba create -y -p /opt/toolchain -c conda-forge openjdk=25 maven python=3.15
+          cd /tmp
           PATH=/opt/toolchain/bin:$PATH mvn -q -B dependency:unpack -DoutputDirectory=/opt \
             -Dartifact=org.apache.maven:apache-maven:3.10.3:tar.gz:bin
           printf '%s\n' /opt/toolchain/bin /opt/apache-maven-3.10.3/bin >> "$GITHUB_PATH"
