@@ -28,11 +28,13 @@ const described: readonly RegExp[] = [
   // LAG writes a null into a column that Flink takes for NOT NULL, or Flink generates Java code that does not compile.
   /Flink's: (EnforcerException|CompileException|NullPointerException)/,
   // Flink does not check the type of the JSON text, and reads the address of a Java object as JSON.
-  /: fails in the stage validate: JSON_(QUERY|VALUE) cannot be called with (ARRAY|MAP|ROW|BINARY|VARBINARY|BYTES)\b/,
+  /: fails in the stage validate: JSON_(QUERY|VALUE) cannot be called with (ARRAY|MAP|ROW|BINARY|VARBINARY|BYTES|TIMESTAMP)\b/,
   // For a field of a value that is no row, Blumfeld marks the value with the field's name, and Flink may mark only the value.
   /: the error's place is (\d+,\d+),\d+,\d+, not \1,\d+,\d+: a value of type \w+ has no field/,
   // The expression has two errors, and Flink reports the other one.
   /: the error's place is .*; the part that Flink marks is refused too$/,
+  // Both refuse to cast the text of a JSON constructor to a collection. Flink notices it only when it plans the query.
+  /CAST\(JSON_(ARRAY|OBJECT)\(.*: fails in the stage validate, not plan: STRING cannot be converted to/,
   // Both refuse a call that cannot take the result of a NULLIF of a text and a number. Blumfeld reports the NULLIF first, and Flink the call around it.
   /^(?!NULLIF).+NULLIF\(.*: fails in the stage plan, not validate: NULLIF compares a string with a number/,
 ];
@@ -57,6 +59,10 @@ const crashes: readonly (readonly [text: RegExp, message: RegExp])[] = [
   [/TIMESTAMPDIFF\(/, /^CodeGenException: TIMESTAMP_LTZ only supports diff between the same type/],
   // No crash, but a gap: in batch mode, Flink has no DISTINCT aggregates for GROUP BY TUMBLE(…), HOP(…) and SESSION(…).
   [/DISTINCT.* GROUP BY .*(TUMBLE|HOP|SESSION)\(/, /^TableException: DISTINCT aggregates are currently not supported/],
+  // Flink's TO_DATE fails on more digits than an INT holds.
+  [/TO_DATE\(/, /^NumberFormatException: For input string: "\d{10,}"/],
+  // Flink divides by the size of an empty string that BTRIM has left.
+  [/TRIM\(BTRIM\(/, /^ArithmeticException: \/ by zero/],
   // Flink's parser has no FILTER for the aggregates of JSON.
   [/JSON_\w+AGG\([^)]*\) FILTER/, /^ParseException: Incorrect syntax near the keyword 'FILTER'/],
   // Flink's TIMESTAMPADD takes only integers.
@@ -144,7 +150,7 @@ const wrongCalls: readonly ((step: Step, row: DifferingRow) => boolean)[] = [
     step.name === "TO_DATE" &&
     step.args.length === 2 &&
     makesNull(step) &&
-    (!isDated(type) || steps.some(movesNull) || /^(\+170)?54[67]\d-/.test(String(flinks))),
+    (!isDated(type) || steps.some(movesNull) || /^(\+170\d{4}|54[67]\d)-/.test(String(flinks))),
   // For a key that is missing in a map that was made with MAP[…], Flink gives -1 instead of NULL.
   ({ args: [map, key], name }) =>
     name === "ITEM" && map!.name === "MAP" && isKnown(map!) && !(map!.value as MapValue).keys.includes(key!.value!),

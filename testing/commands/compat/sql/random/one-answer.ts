@@ -33,6 +33,16 @@ function withTrueVariance(each: GoldenCase): GoldenCase {
   return { ...each, config: { ...each.config, "table.optimizer.agg-phase-strategy": "ONE_PHASE" } };
 }
 
+/** With mini-batches, a row that is late for a group window in Flink may still count here, which depends on where a batch ends. */
+function withPromptGroupWindows(each: GoldenCase): GoldenCase {
+  if (
+    !/ GROUP BY .*(TUMBLE|HOP|SESSION)\(/.test(each.query!) ||
+    each.config?.["table.exec.mini-batch.enabled"] !== "true"
+  )
+    return each;
+  return { ...each, config: { ...each.config, "table.exec.mini-batch.enabled": "false" } };
+}
+
 /**
  * A RIGHT or FULL JOIN withdraws a row of the right table from the group NULL when a partner comes. Flink overlooks this if no table deletes rows, and keeps
  * the withdrawn value as the group's MIN or MAX. So the columns of the right table are summed instead.
@@ -46,7 +56,7 @@ function withTrueExtremes(each: GoldenCase): GoldenCase {
 }
 
 export const withOneAnswer = (each: GoldenCase): GoldenCase =>
-  [withOrderOfArrival, withoutTies, withTrueVariance, withTrueExtremes].reduce(
+  [withOrderOfArrival, withoutTies, withTrueVariance, withPromptGroupWindows, withTrueExtremes].reduce(
     (changed, change) => change(changed),
     each,
   );
