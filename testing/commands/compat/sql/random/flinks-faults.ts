@@ -63,6 +63,8 @@ const crashes: readonly (readonly [text: RegExp, message: RegExp])[] = [
   [/TO_DATE\(/, /^NumberFormatException: For input string: "\d{10,}"/],
   // Flink divides by the size of an empty string that BTRIM has left.
   [/TRIM\(BTRIM\(/, /^ArithmeticException: \/ by zero/],
+  // Flink fails if the days of an interval overflow an INT. So far from 1970, Blumfeld gives NULL.
+  [/TIMESTAMPADD\(WEEK/, /^ArithmeticException: integer overflow/],
   // Flink's parser has no FILTER for the aggregates of JSON.
   [/JSON_\w+AGG\([^)]*\) FILTER/, /^ParseException: Incorrect syntax near the keyword 'FILTER'/],
   // Flink's TIMESTAMPADD takes only integers.
@@ -75,8 +77,8 @@ const crashes: readonly (readonly [text: RegExp, message: RegExp])[] = [
     /COLLECT\(.*DISTINCT|DISTINCT.*COLLECT\(/,
     /^TableException: Min aggregate function does not support type: ''MULTISET/,
   ],
-  // Flink picks a sum that cannot retract for a DISTINCT aggregate in a hopping window with grouping sets.
-  [/SUM\(DISTINCT.*HOP\(.*(GROUPING SETS|CUBE|ROLLUP)/, /^TableException: This function does not support retraction/],
+  // Flink picks a sum that cannot retract for a DISTINCT aggregate in some hopping windows.
+  [/SUM\(DISTINCT.*HOP\(/, /^TableException: This function does not support retraction/],
   // Another gap: in batch mode, Flink has no GROUP BY SESSION(…).
   [/ GROUP BY .*SESSION\(/, /^TableException: Window SessionGroupWindow\(.*\) is not supported right now/],
 ];
@@ -145,12 +147,14 @@ const wrongCalls: readonly ((step: Step, row: DifferingRow) => boolean)[] = [
   // The hours, minutes and seconds of a DATE are 0. Flink takes its days for milliseconds.
   ({ args: [from], name, value }) => name === "EXTRACT" && from!.type.kind === "DATE" && value === 0,
   // For a text that does not fit the pattern, Flink's TO_DATE gives a day in the year 1705471, which some functions cut to 5471. If the expression gives a date
-  // and no interval moves it, it must be about that one.
+  // that is neither moved by an interval nor chosen among several, it must be about that one.
   (step, { flinks, steps, type }) =>
     step.name === "TO_DATE" &&
     step.args.length === 2 &&
     makesNull(step) &&
-    (!isDated(type) || steps.some(movesNull) || /^(\+170\d{4}|54[67]\d)-/.test(String(flinks))),
+    (!isDated(type) ||
+      steps.some((each) => movesNull(each) || each.name === "GREATEST" || each.name === "LEAST") ||
+      /^(\+170\d{4}|54[67]\d)-/.test(String(flinks))),
   // For a key that is missing in a map that was made with MAP[…], Flink gives -1 instead of NULL.
   ({ args: [map, key], name }) =>
     name === "ITEM" && map!.name === "MAP" && isKnown(map!) && !(map!.value as MapValue).keys.includes(key!.value!),
