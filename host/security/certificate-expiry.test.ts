@@ -2,7 +2,12 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TlsMaterial } from "@blumfeld/core/base";
-import { authorityEndingAt, certificateEndingAt } from "@blumfeld/testing/support/expiring-certificates.ts";
+import {
+  authorityEndingAt,
+  certificateEndingAt,
+  type PemPair,
+  predecessorEndingAt,
+} from "@blumfeld/testing/support/expiring-certificates.ts";
 import { lineLogger } from "@blumfeld/testing/support/line-logger.ts";
 import { expect, onTestFinished, test } from "vitest";
 import { MetricRegistry } from "../metrics/index.ts";
@@ -15,16 +20,16 @@ import { storesNamedIn } from "./named-stores.ts";
 const dayMs = 86_400_000;
 const endMs = Date.UTC(2030, 0, 1);
 
-async function materialUntil(ms: number): Promise<TlsMaterial> {
-  const { certificate, privateKey } = await certificateEndingAt(ms);
+async function materialUntil(ms: number, authority?: PemPair): Promise<TlsMaterial> {
+  const { certificate, privateKey } = await certificateEndingAt(ms, authority);
   return { identities: [{ certificateChain: certificate, privateKey }], trusted: null } as unknown as TlsMaterial;
 }
 
 test("an issuer counts, but not one that the truststore has a successor for", async () => {
-  const old = await authorityEndingAt(endMs - dayMs);
   const renewed = await authorityEndingAt(endMs + dayMs);
+  const old = await predecessorEndingAt(endMs - dayMs, renewed);
   const unrelated = await certificateEndingAt(endMs + 9 * dayMs);
-  const { identities } = await materialUntil(endMs);
+  const { identities } = await materialUntil(endMs, old);
   const daysOf = (own: typeof identities, ...trusted: (typeof old)[]) =>
     expiriesOf({ identities: own, trusted: trusted.map((one) => one.certificate) }).map(
       ({ expiresMs }) => (expiresMs - endMs) / dayMs,
