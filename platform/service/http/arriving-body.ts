@@ -80,6 +80,6 @@ export class ArrivingBody implements AsyncIterableIterator<readonly Buffer[]> {
   }
 }
 
-/** By its code, the service knows that this is no failure of its own, and logs no error. */
+/** The error's code tells the service that the client has disconnected, so the service logs no error. */
 const clientGone = (): Error =>
   Object.assign(new Error("the request ended before its body was complete"), { code: "ERR_STREAM_PREMATURE_CLOSE" });

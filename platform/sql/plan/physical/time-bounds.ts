@@ -24,7 +24,7 @@ interface TimePlus {
 const hasMonths = (expression: TypedExpression): boolean =>
   expression.type.kind === "INTERVAL_MONTH" || (expression.kind === "call" && expression.args.some(hasMonths));
 
-/** From the days of a cycle of leap years, months have all their lengths. A century without a leap day changes them by one more day. */
+/** An interval of months is measured from each day of four years. A skipped leap day, as in 2100, changes its length by one more day. */
 const leapCycleDays = 4 * 365 + 1;
 
 /** Recognizes a time attribute plus a constant, such as `r.t - INTERVAL '5' MINUTE`. Null for other expressions. */
