@@ -8,7 +8,7 @@ export MACHINE=${MACHINE:?names the folder of the machine}
 self=$(realpath "$0")
 root=$MACHINE/root
 path=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/opt/node/bin:/opt/kubernetes/bin
-machine_packages=systemd,dbus,docker.io,docker-cli,docker-buildx,docker-compose,containernetworking-plugins,conntrack,iproute2,dnsmasq-base,kcat,curl,jq,procps,socat,openssl
+machine_packages=systemd,dbus,docker.io,docker-cli,docker-buildx,docker-compose,containernetworking-plugins,conntrack,iproute2,dnsmasq-base,kcat,curl,jq,procps,socat,openssl,libatomic1
 
 # The machine's control group lies below the caller's, so that the caller's limits and clean-up still apply.
 find_group() {
@@ -69,7 +69,7 @@ make_machine() {
   echo 'nameserver 192.0.2.1' > "$root/etc/resolv.conf"
   printf '127.0.0.1 localhost\n::1 localhost\n192.0.2.1 machine\n' > "$root/etc/hosts"
   chroot "$root" systemctl -q disable docker.service docker.socket containerd.service
-  touch "$root/prepared"
+  echo "$machine_packages" > "$root/prepared"
 }
 
 # The base image's apt has one source: a folder with the packages that the Dockerfile names.
@@ -200,7 +200,7 @@ shift
 case $command in
   prepare)
     (download_tools)
-    [ -e "$root/prepared" ] || make_machine
+    [ "$machine_packages" = "$(cat "$root/prepared" 2> /dev/null)" ] || make_machine
     make_debian_base ;;
   prepare-kubernetes)
     [ ! -e "$MACHINE/kubernetes/bin/kubelet" ] || exit 0
