@@ -77,6 +77,9 @@ describe("ORDER BY with several columns", () => {
 describe("arguments of another type than the column", () => {
   const rows: InputItem[] = ["0.10", null, "1.10", "2.60"].map((price, id) => ["+I", id, price]);
   const day = "TIMESTAMPADD(DAY, id, DATE '2020-01-01')";
+  /** Times that are a second and a microsecond apart. */
+  const time = (precision: number): string =>
+    `CAST('2020-01-01 00:00:0' || CAST(id * 1.000001 AS STRING) AS TIMESTAMP(${precision}))`;
   const tables = { t: ["(id INT, price DECIMAL(4, 2)) WITH ('connector' = 'rows')", ...rows] } as const;
   const column = (expression: string, mode: "streaming" | "batch" = "batch"): unknown[] =>
     (finalRows(`SELECT id, ${expression} FROM t`, tables, mode) as unknown[][]).map(([, value]) => value);
@@ -109,7 +112,29 @@ describe("arguments of another type than the column", () => {
     ["COUNT(*) OVER (ORDER BY id RANGE 1.5 PRECEDING)", ["1", "2", "2", "2"]],
     ["COUNT(*) OVER (ORDER BY price RANGE 1 PRECEDING)", ["1", "1", "2", "1"]],
     ["COUNT(*) OVER (ORDER BY price RANGE 1.5 PRECEDING)", ["1", "1", "2", "2"]],
+    ["COUNT(*) OVER (ORDER BY CAST(price AS DECIMAL(30, 24)) RANGE 1 PRECEDING)", ["1", "1", "2", "1"]],
+    ["COUNT(*) OVER (ORDER BY 9000000000000000000 + id RANGE 1.5 PRECEDING)", ["1", "2", "2", "2"]],
+    ["COUNT(*) OVER (ORDER BY id RANGE BETWEEN 0.5 FOLLOWING AND 1.5 FOLLOWING)", ["1", "1", "1", "0"]],
+    ["COUNT(*) OVER (ORDER BY id DESC RANGE BETWEEN 2 PRECEDING AND 0.5 PRECEDING)", ["2", "2", "1", "0"]],
+    ["COUNT(*) OVER (ORDER BY id * 0.5E0 RANGE 0.75 PRECEDING)", ["1", "2", "2", "2"]],
+    [`COUNT(*) OVER (ORDER BY ${time(6)} RANGE INTERVAL '1' SECOND PRECEDING)`, ["1", "1", "1", "1"]],
+    [`COUNT(*) OVER (ORDER BY ${time(9)} RANGE INTERVAL '2' SECOND PRECEDING)`, ["1", "2", "2", "2"]],
   ])("%s", (expression, wanted) => expect(column(expression)).toEqual(wanted));
+
+  test.each([
+    "SELECT id, price AS x FROM t WHERE id = 0 UNION ALL SELECT id, x FROM lags WHERE id = 2",
+    "SELECT id, 0.1 AS x FROM t WHERE id = 0 UNION ALL SELECT id, x FROM lags WHERE id = 2",
+    "SELECT id, MAX(x) + 0.1 AS x FROM lags WHERE id IN (0, 2) GROUP BY id",
+    "SELECT id, SUM(x) + 0.1 AS x FROM lags WHERE id IN (0, 2) GROUP BY id",
+    "SELECT id, AVG(x) + 0.1 AS x FROM lags WHERE id IN (0, 2) GROUP BY id",
+  ])("COALESCE sees the NULL of a LAG in %s", (inner) => {
+    const lags = "SELECT id, LAG(price, 1, 0) OVER (ORDER BY id) AS x FROM t";
+    const query = `WITH lags AS (${lags}) SELECT id, CAST(COALESCE(x, 9) AS DOUBLE) FROM (${inner})`;
+    expect(finalRows(query, tables, "batch")).toEqual([
+      [0, 0.1],
+      [2, 9],
+    ]);
+  });
 
   test.each([
     ["LAG(id, 1, 2.5)", "the default of LAG does not fit INT"],

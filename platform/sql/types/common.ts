@@ -33,7 +33,9 @@ export function commonType(types: readonly SqlType[], { allowsCasts = false } = 
     if (found === null) break;
   }
   found ??= allowsCasts ? commonByCast(known.map(orNull)) : null;
-  return found === null ? null : withNullable(found, nullable);
+  if (found === null) return null;
+  const common = withNullable(found, nullable);
+  return known.some(({ hidesNulls }) => hidesNulls === true) ? { ...common, hidesNulls: true } : common;
 }
 
 function commonOfTwo(left: SqlType, right: SqlType, allowsCasts: boolean): SqlType | null {

@@ -101,8 +101,9 @@ const callColumns = (calls: readonly AggregateCall[], input: LogicalNode): reado
 /** A group has at least one row. So the result of SUM, MIN and so on cannot be null if the values cannot, and its type becomes NOT NULL. */
 function inGroup(call: AggregateCall): AggregateCall {
   const [value] = call.args;
-  const hasResult = neverEmpty.has(call.name) && call.filter === null && value?.type.nullable === false;
-  return hasResult ? { ...call, type: notNull(call.type) } : call;
+  if (!neverEmpty.has(call.name) || call.filter !== null || value?.type.nullable !== false) return call;
+  const type = notNull(call.type);
+  return { ...call, type: value.type.hidesNulls === true ? { ...type, hidesNulls: true } : type };
 }
 
 /** VAR_SAMP and STDDEV_SAMP are not among these functions, although Flink counts them: they are null for a single row. */

@@ -24,6 +24,7 @@ import { insertsOnly, isInsertOnly, namesOf, type PhysicalNode, physicalNode } f
 import { type OperatorContext, rowOrder } from "./operator-context.ts";
 import type { Planner } from "./planner.ts";
 import { timeMsOf } from "./times.ts";
+import { unscaledFrameOf } from "./unscaled-frame.ts";
 
 const wholeStart: OverFrame = { unit: "RANGE", from: Number.NEGATIVE_INFINITY, to: 0 };
 
@@ -237,6 +238,7 @@ function refuseDistinct({ calls }: OverNode): void {
 function batchOver(node: OverNode, input: PhysicalNode): PhysicalNode {
   const { calls, orderBy, partitionBy } = node;
   refuseDistinct(node);
+  const orderType = orderBy[0] && input.columns[orderBy[0].index]!.type;
   return physicalNode({
     ...described(node, input),
     changes: insertsOnly,
@@ -247,8 +249,8 @@ function batchOver(node: OverNode, input: PhysicalNode): PhysicalNode {
         new BatchOver({
           partitionBy,
           order: rowOrder(orderBy, input.columns),
-          frame: unscaledFrameOf(node, input),
-          rangeOf: rangeOf(node, input),
+          frame: unscaledFrameOf(node.frame ?? wholeStart, orderType),
+          rangeOf: rangeOf(node),
           aggregates: operator.aggregates(aggregated, true),
           calls: calls.map((call): number | PlaceFunction =>
             call.kind === "aggregate"
@@ -261,31 +263,16 @@ function batchOver(node: OverNode, input: PhysicalNode): PhysicalNode {
   });
 }
 
-/** A RANGE over a DECIMAL is measured in its last digit, because 1.1 − 1 is more than 0.1 in floating point. */
-function unscaledFrameOf({ frame, orderBy: [order] }: OverNode, { columns }: PhysicalNode): OverFrame {
-  const type = order && columns[order.index]!.type;
-  if (frame?.unit !== "RANGE" || type?.kind !== "DECIMAL") return frame ?? wholeStart;
-  const unscaled = (distance: number): number => Number((distance * 10 ** type.scale).toPrecision(15));
-  return { ...frame, from: unscaled(frame.from), to: unscaled(frame.to) };
-}
-
 /**
  * For frames with RANGE: makes the function that returns a row's ORDER BY value as a number. For DESC the number is negated, so that it always rises from row
  * to row. Null for other frames.
  */
-function rangeOf(
-  { frame, orderBy }: OverNode,
-  { columns }: PhysicalNode,
-): ((row: Row) => number | bigint | null) | null {
+function rangeOf({ frame, orderBy }: OverNode): ((row: Row) => number | bigint | null) | null {
   const [order] = orderBy;
   if (frame?.unit !== "RANGE" || order === undefined) return null;
   const { index, isDescending } = order;
-  const { type } = columns[index]!;
-  const isTime = type.kind === "TIMESTAMP" || type.kind === "TIMESTAMP_LTZ";
-  // A bigint stays one, because a number would round it.
-  const numberOf = isTime ? timeMsOf(columns, index) : (row: Row) => row[index] as Whole | null;
   return (row) => {
-    const value = numberOf(row);
+    const value = row[index] as Whole | null;
     return value === null || !isDescending ? value : -value;
   };
 }
