@@ -21,6 +21,9 @@ const faults: readonly RegExp[] = [
   // Java finds an empty match between the two halves of a character past U+FFFF.
   /^REGEXP_COUNT\(s, p\): is \[2,4,null,2,null,null\], not \[2,5,null,2,null,null\]$/,
   /^REGEXP_EXTRACT_ALL\(s, p, 0\): is \[\["k9","m4"\],\["","","",""\],null,\["a","-"\],null,null\], not/,
+  // Flink cuts the searched text to the length of the elements.
+  /^ARRAY_CONTAINS\(ARRAY\['a', 'c'\], 'ab'\): is \[false,false,false\]/,
+  /^ARRAY_CONTAINS\(ARRAY\['a', 'c'\], c\): is \[false,true,false\]/,
   // Flink refuses these two, which have a plain meaning, and refuses the third in a later stage.
   /^ARRAY_UNION\(a, NULL\): is \[\[null\],/,
   /^JSON\(j\): is .*, and does not fail in the stage plan/,

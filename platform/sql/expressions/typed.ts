@@ -45,6 +45,11 @@ export interface ScalarFunction {
   /** Set if the function only returns the field with this index of its argument, which is a row. */
   readonly fieldIndex?: number;
   /**
+   * The arguments as a plan's text shows them, if the function converts them itself. Stored jobs find their state by
+   * that text, so it must not change.
+   */
+  readonly shownArgs?: ((args: readonly TypedExpression[]) => readonly TypedExpression[]) | undefined;
+  /**
    * Makes the function that computes a call's value for a row. `args` compute the values of the arguments, whose types are `types`; `result` is the type of the
    * call.
    */

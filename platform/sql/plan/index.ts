@@ -58,32 +58,36 @@ function optimize(query: LogicalNode, { settings }: PlanContext): LogicalNode {
   return pruneColumns(settings.isStreaming ? mergeWindows(findRanks(pushed)) : pushed);
 }
 
-const planOf = (
-  outputs: readonly PlannedOutput[],
-  { abilities, settings }: PlanContext,
-  sendsBefore: boolean,
-): Plan => ({
-  warnings: settings.isStreaming
-    ? [
-        ...repeatWarnings(
-          outputs.map(({ step }) => step),
-          (table) => settings.appliesChanges && abilities(table).repeats !== undefined,
-        ),
-        ...growingStateWarnings(
-          outputs.map(({ step }) => step),
-          (table) => abilities(table).isBounded,
-          settings.stateTtlMs > 0,
-        ),
-      ]
-    : [],
+interface WatchedContext extends PlanContext {
+  readonly constantWarnings: ReadonlySet<string>;
+}
+
+/** Constant expressions are computed before there is a job that counts changed values, so the plan warns of theirs. */
+function watchingConstants(context: PlanContext): WatchedContext {
+  const constantWarnings = new Set<string>();
+  const changed = (reason: string): void => void constantWarnings.add(`In a constant expression, ${reason}.`);
+  return { ...context, constants: { ...context.constants, changed }, constantWarnings };
+}
+
+function streamingWarnings(outputs: readonly PlannedOutput[], { abilities, settings }: PlanContext): string[] {
+  if (!settings.isStreaming) return [];
+  const steps = outputs.map(({ step }) => step);
+  return [
+    ...repeatWarnings(steps, (table) => settings.appliesChanges && abilities(table).repeats !== undefined),
+    ...growingStateWarnings(steps, (table) => abilities(table).isBounded, settings.stateTtlMs > 0),
+  ];
+}
+
+const planOf = (outputs: readonly PlannedOutput[], context: WatchedContext, sendsBefore: boolean): Plan => ({
+  warnings: [...context.constantWarnings, ...streamingWarnings(outputs, context)],
   explain: () =>
-    `== Optimized Physical Plan ==\n${outputs.map(({ step }) => explainPlan(step, settings.isStreaming, sendsBefore)).join("\n\n")}\n`,
+    `== Optimized Physical Plan ==\n${outputs.map(({ step }) => explainPlan(step, context.settings.isStreaming, sendsBefore)).join("\n\n")}\n`,
   stateShape: (ofTable) =>
     stateShape(
       outputs.map(({ step }) => step),
       ofTable,
     ),
-  createJob: (host) => createJob(outputs, settings.timeZone, host),
+  createJob: (host) => createJob(outputs, context.settings.timeZone, host),
 });
 
 /** Finds out which columns a query returns, without planning how to compute them. Throws an SqlError for unknown names and types that do not fit. */
@@ -92,7 +96,8 @@ export function describeQuery(query: QueryNode, context: PlanContext): readonly 
 }
 
 /** Plans a query. @throws SqlError with the place in the query that is wrong, or that cannot be planned. */
-export function planQuery(query: QueryNode, context: PlanContext): QueryPlan {
+export function planQuery(query: QueryNode, given: PlanContext): QueryPlan {
+  const context = watchingConstants(given);
   const logical = resolveStatementQuery(query, withBoundedTopics(context));
   refuseEndlessBatch(logical, context, "query");
   const steps = planSteps(optimize(logical, context), context);
@@ -106,7 +111,8 @@ export function planQuery(query: QueryNode, context: PlanContext): QueryPlan {
 }
 
 /** Plans INSERT statements that run as one job. A table that several of them read is read once. */
-export function planInserts(nodes: readonly InsertNode[], context: PlanContext): Plan {
+export function planInserts(nodes: readonly InsertNode[], given: PlanContext): Plan {
+  const context = watchingConstants(given);
   return planOf(
     nodes.map((node) => planInsert(node, context)),
     context,

@@ -16,6 +16,7 @@ import { divideDecimal, fitsDecimal } from "../../values/decimal.ts";
 import type { Value, Whole } from "../../values/value.ts";
 import { addWhole, divideWhole, subtractWhole } from "../../values/whole.ts";
 import { wrapInteger } from "../cast/numbers.ts";
+import { integerFitter } from "../cast/overflow.ts";
 import {
   type AggregateArguments,
   type AggregateDefinition,
@@ -91,14 +92,7 @@ function sumAdder(type: SqlType, changed?: CountChanged): Adder {
       subtract: (sum, value) => round((sum as number) - (value as number)),
     };
   }
-  const { kind } = type;
-  const wider = kind === "BIGINT" ? "DECIMAL(38, 0)" : "BIGINT";
-  const wrapped = (sum: Whole): Value => {
-    const result = wrapInteger(sum, kind);
-    if (result !== sum)
-      changed?.(`a sum has overflowed ${kind} and wrapped around; CAST its values to ${wider}`, `${sum}`);
-    return result;
-  };
+  const wrapped = integerFitter("a sum", type, changed);
   return {
     type: orNull(type),
     add: (sum, value) => wrapped(addWhole(sum as Whole, value as Whole)),

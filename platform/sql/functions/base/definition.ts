@@ -96,16 +96,18 @@ export interface SimpleFunction {
   readonly takesNulls?: boolean;
   /** Whether equal arguments always give equal results. This is false for functions such as RAND. */
   readonly isDeterministic?: boolean;
+  readonly shownArgs?: ScalarFunction["shownArgs"];
   readonly make: Make;
 }
 
 /** Declares a function that needs the values of all its arguments, unlike CASE or COALESCE. */
 export function simpleFunction(names: string | readonly string[], simple: SimpleFunction): FunctionDefinition {
   const allNames = typeof names === "string" ? [names] : names;
-  const { about, forms, group, isDeterministic = true, make, takesNulls = false } = simple;
+  const { about, forms, group, isDeterministic = true, make, shownArgs, takesNulls = false } = simple;
   const fn: ScalarFunction = {
     name: allNames[0]!,
     isDeterministic,
+    shownArgs,
     compile(args, types, result, context) {
       const implementation = make(types, result, context);
       return takesNulls ? loosely(implementation, args) : strictly(implementation, args);

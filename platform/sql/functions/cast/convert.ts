@@ -1,8 +1,8 @@
 // Makes the expressions for CAST and TRY_CAST, and for the conversions that Flink does without a CAST in the script.
 
-import { timeZone, utc } from "@blumfeld/core/java";
+import { type TimeZone, timeZone, utc } from "@blumfeld/core/java";
 import { type Place, SqlError, type Stage } from "../../errors.ts";
-import type { Compute, ScalarFunction, TypedExpression } from "../../expressions/typed.ts";
+import type { Compute, CountChanged, ScalarFunction, TypedExpression } from "../../expressions/typed.ts";
 import {
   isBinary,
   isCharacter,
@@ -16,25 +16,70 @@ import {
   typeText,
   withNullable,
 } from "../../types/index.ts";
+import { printerOf } from "../../values/print.ts";
 import type { Value } from "../../values/value.ts";
 import { type Caster, casterOf } from "./caster.ts";
+import { changeTestOf, type LossTest, overflowTestOf } from "./losses.ts";
 
 const shownMax = 60;
 
-function shown(value: Value): string {
-  const text = typeof value === "string" ? `'${value}'` : String(value);
-  return text.length > shownMax ? `${text.slice(0, shownMax)}…` : text;
+const shortened = (text: string): string => (text.length > shownMax ? `${text.slice(0, shownMax)}…` : text);
+
+const shown = (value: Value): string => shortened(typeof value === "string" ? `'${value}'` : String(value));
+
+/** Which results of a conversion the job counts as changed values, and what its warning says. */
+export interface CountedLoss {
+  readonly testOf: (from: SqlType, to: SqlType, zone: TimeZone) => LossTest | null;
+  readonly reasonOf: (typeName: string) => string;
 }
 
-function castFunction(name: "CAST" | "TRY_CAST", at: Place | null): ScalarFunction {
+const overflow: CountedLoss = {
+  testOf: overflowTestOf,
+  reasonOf: (typeName) => `a number was converted to ${typeName}, which is too small for it; use a wider type`,
+};
+
+/** TRY_CAST asks for NULL where a value does not fit, so only an integer that wraps around is a loss. */
+const wrapAround: CountedLoss = {
+  ...overflow,
+  testOf: (from, to) => (to.kind === "DECIMAL" ? null : overflowTestOf(from, to)),
+};
+
+/** For a value that a function converts to the type of its first argument, where even rounding is unexpected. */
+export const anyChangeOf = (subject: string): CountedLoss => ({
+  testOf: changeTestOf,
+  reasonOf: (typeName) =>
+    `${subject} does not fit ${typeName}, and was changed; CAST the first argument to a wider type`,
+});
+
+function castFunction(name: "CAST" | "TRY_CAST", at: Place | null, loss: CountedLoss): ScalarFunction {
   return {
     name,
     isDeterministic: true,
-    compile([value], [from], to, context): Compute {
-      const cast = casterOf(from!, to, timeZone(context.timeZone) ?? utc);
-      if (cast === null) return () => null;
+    compile([value], [from], to, { changed, timeZone: zoneName }): Compute {
+      const zone = timeZone(zoneName) ?? utc;
+      const plain = casterOf(from!, to, zone);
+      if (plain === null) return () => null;
+      const cast = changed === undefined ? plain : counting(plain, { from: from!, to, zone }, loss, changed);
       return name === "CAST" ? strictCast(value!, cast, to, at) : triedCast(value!, cast);
     },
+  };
+}
+
+interface Conversion {
+  readonly from: SqlType;
+  readonly to: SqlType;
+  readonly zone: TimeZone;
+}
+
+function counting(cast: Caster, { from, to, zone }: Conversion, loss: CountedLoss, changed: CountChanged): Caster {
+  const isLost = loss.testOf(from, to, zone);
+  if (isLost === null) return cast;
+  const reason = loss.reasonOf(typeText(orNull(to)));
+  const print = printerOf(from, { zone });
+  return (value) => {
+    const result = cast(value);
+    if (result !== undefined && isLost(value, result)) changed(reason, shortened(print(value)));
+    return result;
   };
 }
 
@@ -56,15 +101,21 @@ function triedCast(compute: Compute, cast: Caster): Compute {
   };
 }
 
-const implicitCast = castFunction("CAST", null);
+/** A plan recognizes equal steps by the identity of their functions, so each kind of loss has one. */
+const implicitCasts = new Map<CountedLoss, ScalarFunction>();
+
+function implicitCastOf(loss: CountedLoss): ScalarFunction {
+  if (!implicitCasts.has(loss)) implicitCasts.set(loss, castFunction("CAST", null, loss));
+  return implicitCasts.get(loss)!;
+}
 
 /** Converts an expression to a type without a CAST in the script. An expression that has the type already stays as it is. */
-export function converted(expression: TypedExpression, to: SqlType): TypedExpression {
+export function converted(expression: TypedExpression, to: SqlType, loss = overflow): TypedExpression {
   const { type } = expression;
   const target = withNullable(to, type.nullable || type.kind === "NULL");
   if (isSameType(type, to, false)) return expression;
   if (expression.kind === "literal" && expression.value === null) return { ...expression, type: orNull(to) };
-  return { kind: "call", fn: implicitCast, args: [expression], type: target, at: null };
+  return { kind: "call", fn: implicitCastOf(loss), args: [expression], type: target, at: null };
 }
 
 /** Whether Flink takes the expression for a literal when it checks the types. It does so for a literal that is cast to a number, too. */
@@ -73,13 +124,19 @@ export const isLiteral = (value: TypedExpression): boolean =>
   (value.kind === "call" && value.fn.name === "CAST" && isNumeric(value.type) && value.args[0]!.kind === "literal");
 
 /** The expression for `CAST(value AS to)`, or for TRY_CAST with `isTry`. Throws an SqlError if the types cannot be converted. */
-export function castTo(value: TypedExpression, to: SqlType, isTry: boolean, at: Place): TypedExpression {
+export function castTo(
+  value: TypedExpression,
+  to: SqlType,
+  isTry: boolean,
+  at: Place,
+  loss = isTry ? wrapAround : overflow,
+): TypedExpression {
   const from = value.type;
   if (from.kind !== "NULL" && casterOf(from, to, utc) === null)
     throw castError(from, to, at, isLiteral(value) && !isTry ? "validate" : stageOf(from, to));
   const type = withNullable(to, isTry || from.nullable || from.kind === "NULL");
   if (value.kind === "literal" && value.value === null) return { ...value, type };
-  return { kind: "call", fn: castFunction(isTry ? "TRY_CAST" : "CAST", at), args: [value], type, at };
+  return { kind: "call", fn: castFunction(isTry ? "TRY_CAST" : "CAST", at, loss), args: [value], type, at };
 }
 
 export function castError(from: SqlType, to: SqlType, at: Place, stage = stageOf(from, to)): SqlError {

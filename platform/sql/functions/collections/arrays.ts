@@ -18,7 +18,8 @@ import { keyOf } from "../../values/key.ts";
 import type { Value } from "../../values/value.ts";
 import { type Call, type FunctionDefinition, misfit, type SimpleFunction, simpleFunction } from "../base/definition.ts";
 import { anyOrNull, arrayOnly, booleanOrNull, intOrNull, takes, textOrNull } from "../base/parameters.ts";
-import { converted } from "../cast/convert.ts";
+import { anyChangeOf, converted } from "../cast/convert.ts";
+import { shownSearch, wantedKeyOf } from "./search.ts";
 
 type Values = readonly Value[];
 
@@ -28,17 +29,42 @@ const define = (name: string, declared: Omit<SimpleFunction, "group">): Function
 const elementOf = (type: SqlType): SqlType => (type.kind === "ARRAY" ? type.element : type);
 const same0 = ([type]: readonly SqlType[]): SqlType => type!;
 
-/** For functions that take an array and a value, such as ARRAY_CONTAINS: converts the value to the type of the array's elements. */
-function withElement(definition: FunctionDefinition): FunctionDefinition {
+/** For functions that take an array and a value, such as ARRAY_CONTAINS: refuses a value of an unrelated type. */
+function withElement(
+  definition: FunctionDefinition,
+  prepare: (element: TypedExpression, type: SqlType) => TypedExpression,
+): FunctionDefinition {
   const call = (given: Call): TypedExpression => {
     const [array, element] = given.args;
     if (given.args.length !== 2 || array!.type.kind !== "ARRAY") throw misfit(given, definition.forms);
     const own = array!.type.element;
     if (element!.type.kind === "NULL" || isImplicitCast(orNull(element!.type), orNull(own)))
-      return definition.call({ ...given, args: [array!, converted(element!, own)] });
+      return definition.call({ ...given, args: [array!, prepare(element!, own)] });
     throw misfit(given, definition.forms);
   };
   return { ...definition, call };
+}
+
+const changedElement = anyChangeOf("a value that was added to an array");
+
+const adding = (name: string, declared: Omit<SimpleFunction, "group">): FunctionDefinition =>
+  withElement(define(name, declared), (element, type) => converted(element, type, changedElement));
+
+interface Search extends Omit<SimpleFunction, "group" | "make"> {
+  /** Computes the result from the array, and from the test for the elements that equal the searched value. */
+  readonly resultOf: (values: Values, isEqual: (element: Value) => boolean) => Value;
+}
+
+function searching(name: string, { resultOf, ...declared }: Search): FunctionDefinition {
+  const make: SimpleFunction["make"] = ([array, searched], _, context) => {
+    const key = keyOf(elementOf(array!));
+    const wantedKey = wantedKeyOf(searched!, elementOf(array!), context);
+    return (values: Values | null, value: Value) => {
+      const wanted = wantedKey(value);
+      return values === null ? null : resultOf(values, (element) => key(element) === wanted);
+    };
+  };
+  return withElement(define(name, { ...declared, make, shownArgs: shownSearch }), (element) => element);
 }
 
 /** For functions that take several arrays, such as ARRAY_UNION: converts all of them to one type. */
@@ -134,74 +160,49 @@ const texts = {
 };
 
 export const arrayFunctions: readonly FunctionDefinition[] = [
-  withElement(
-    define("ARRAY_APPEND", {
-      forms: ["ARRAY_APPEND(array, element)"],
-      about: "The array with an element more at the end.",
-      takes: [takes([arrayOnly, anyOrNull])],
-      gives: extendedType,
-      nullable: "typed",
-      takesNulls: true,
-      make: extended(false),
-    }),
-  ),
-  withElement(
-    define("ARRAY_PREPEND", {
-      forms: ["ARRAY_PREPEND(array, element)"],
-      about: "The array with an element more at the beginning.",
-      takes: [takes([arrayOnly, anyOrNull])],
-      gives: extendedType,
-      nullable: "typed",
-      takesNulls: true,
-      make: extended(true),
-    }),
-  ),
-  withElement(
-    define("ARRAY_CONTAINS", {
-      forms: ["ARRAY_CONTAINS(array, element)"],
-      about: "True if the array has such an element. A null is found too.",
-      takes: [takes([arrayOnly, anyOrNull])],
-      gives: (types) => withNullable(booleanType, types[0]!.nullable),
-      nullable: "typed",
-      takesNulls: true,
-      make:
-        ([type]) =>
-        (values: Values | null, value: Value) => {
-          const key = keyOf(elementOf(type!));
-          return values === null ? null : values.some((each) => key(each) === key(value));
-        },
-    }),
-  ),
-  withElement(
-    define("ARRAY_POSITION", {
-      forms: ["ARRAY_POSITION(array, element)"],
-      about: "Where the first such element is, counted from 1. 0 if there is none.",
-      takes: [takes([arrayOnly, anyOrNull])],
-      gives: intType,
-      make:
-        ([type]) =>
-        (values: Values, value: Value) => {
-          const key = keyOf(elementOf(type!));
-          return values.findIndex((each) => key(each) === key(value)) + 1;
-        },
-    }),
-  ),
-  withElement(
-    define("ARRAY_REMOVE", {
-      forms: ["ARRAY_REMOVE(array, element)"],
-      about: "The array without such elements.",
-      takes: [takes([arrayOnly, anyOrNull])],
-      gives: same0,
-      nullable: "typed",
-      takesNulls: true,
-      make:
-        ([type]) =>
-        (values: Values | null, value: Value) => {
-          const key = keyOf(elementOf(type!));
-          return values === null ? null : values.filter((each) => key(each) !== key(value));
-        },
-    }),
-  ),
+  adding("ARRAY_APPEND", {
+    forms: ["ARRAY_APPEND(array, element)"],
+    about: "The array with an element more at the end.",
+    takes: [takes([arrayOnly, anyOrNull])],
+    gives: extendedType,
+    nullable: "typed",
+    takesNulls: true,
+    make: extended(false),
+  }),
+  adding("ARRAY_PREPEND", {
+    forms: ["ARRAY_PREPEND(array, element)"],
+    about: "The array with an element more at the beginning.",
+    takes: [takes([arrayOnly, anyOrNull])],
+    gives: extendedType,
+    nullable: "typed",
+    takesNulls: true,
+    make: extended(true),
+  }),
+  searching("ARRAY_CONTAINS", {
+    forms: ["ARRAY_CONTAINS(array, element)"],
+    about: "True if the array has such an element. A null is found too.",
+    takes: [takes([arrayOnly, anyOrNull])],
+    gives: (types) => withNullable(booleanType, types[0]!.nullable),
+    nullable: "typed",
+    takesNulls: true,
+    resultOf: (values, isEqual) => values.some(isEqual),
+  }),
+  searching("ARRAY_POSITION", {
+    forms: ["ARRAY_POSITION(array, element)"],
+    about: "Where the first such element is, counted from 1. 0 if there is none.",
+    takes: [takes([arrayOnly, anyOrNull])],
+    gives: intType,
+    resultOf: (values, isEqual) => values.findIndex(isEqual) + 1,
+  }),
+  searching("ARRAY_REMOVE", {
+    forms: ["ARRAY_REMOVE(array, element)"],
+    about: "The array without such elements.",
+    takes: [takes([arrayOnly, anyOrNull])],
+    gives: same0,
+    nullable: "typed",
+    takesNulls: true,
+    resultOf: (values, isEqual) => values.filter((element) => !isEqual(element)),
+  }),
   define("ARRAY_REVERSE", {
     forms: ["ARRAY_REVERSE(array)"],
     about: "The elements in reverse order.",

@@ -18,14 +18,14 @@ import {
   variantType,
   withNullable,
 } from "../../types/index.ts";
-import { keyOf } from "../../values/key.ts";
+import { type Key, keyOf } from "../../values/key.ts";
 import type { MapValue, Value, Whole } from "../../values/value.ts";
 import type { Variant } from "../../values/variant.ts";
 import { type Call, type FunctionDefinition, misfit, simpleFunction } from "../base/definition.ts";
 import { takes } from "../base/parameters.ts";
 import { loosely, strictly } from "../base/strict.ts";
-import { converted } from "../cast/convert.ts";
 import { withType } from "../operators/conditions.ts";
+import { searchedTypeOf, shownSearch, wantedKeyOf } from "./search.ts";
 import { itemOfVariant } from "./variant-items.ts";
 
 const scalar = (name: string, compile: ScalarFunction["compile"]): ScalarFunction => ({
@@ -94,17 +94,24 @@ const itemOfArray = scalar("ITEM", (args) =>
   strictly((values: readonly Value[], index: Whole) => values[Number(index) - 1] ?? null, args),
 );
 
-const itemOfMap = scalar("ITEM", ([map, searched], [type]): Compute => {
-  const key = keyOf(type!.kind === "MAP" ? type!.key : intType);
-  return strictly(
-    ({ keys, values }: MapValue, value: Value) => {
-      const wanted = key(value);
-      const index = keys.findIndex((each) => key(each) === wanted);
-      return index < 0 ? null : values[index]!;
-    },
-    [map!, searched!],
-  );
-});
+function valueInMap(args: readonly Compute[], keyType: SqlType, wantedKey: (value: Value) => Key | undefined): Compute {
+  const key = keyOf(keyType);
+  return strictly(({ keys, values }: MapValue, value: Value) => {
+    const wanted = wantedKey(value);
+    const index = keys.findIndex((each) => key(each) === wanted);
+    return index < 0 ? null : values[index]!;
+  }, args);
+}
+
+const itemOfMap = scalar("ITEM", (args, [map]) => valueInMap(args, searchedTypeOf(map!), keyOf(searchedTypeOf(map!))));
+
+const itemOfMapByOtherType: ScalarFunction = {
+  ...scalar("ITEM", (args, [map, searched], _, context) => {
+    const keyType = searchedTypeOf(map!);
+    return valueInMap(args, keyType, wantedKeyOf(searched!, keyType, context));
+  }),
+  shownArgs: shownSearch,
+};
 
 const itemOfRow = (index: number): ScalarFunction =>
   scalar("ITEM", ([row]) => strictly((values: readonly Value[]) => values[index]!, [row!]));
@@ -117,14 +124,10 @@ const variantItem = scalar("ITEM", (args) =>
 function itemOf(call: Call): TypedExpression {
   const [value, index] = call.args as readonly [TypedExpression, TypedExpression];
   const { type } = value;
-  const item = (
-    fn: ScalarFunction,
-    itemType: SqlType,
-    args: readonly TypedExpression[] = call.args,
-  ): TypedExpression => ({
+  const item = (fn: ScalarFunction, itemType: SqlType): TypedExpression => ({
     kind: "call",
     fn,
-    args,
+    args: call.args,
     type: itemType,
     at: call.at,
   });
@@ -138,7 +141,7 @@ function itemOf(call: Call): TypedExpression {
     const isAsItIs = [isCharacter, isInteger].some((isOfFamily) => isOfFamily(type.key) && isOfFamily(index.type));
     if (isAsItIs) return item(itemOfMap, orNull(type.value));
     const isFit = isNumeric(type.key) === isNumeric(index.type) && isCharacter(type.key) === isCharacter(index.type);
-    if (isFit) return item(itemOfMap, orNull(type.value), [value, converted(index, type.key)]);
+    if (isFit) return item(itemOfMapByOtherType, orNull(type.value));
   }
   if (hasFraction(index.type)) throw misfit(call, ["array[integer]", "map[key]", "row['field']"]);
   if (type.kind === "VARIANT") return item(variantItem, variantType);

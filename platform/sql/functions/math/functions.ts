@@ -2,7 +2,7 @@
 
 import { javaDoubleText } from "@blumfeld/core/java";
 import { SqlError } from "../../errors.ts";
-import type { TypedExpression } from "../../expressions/typed.ts";
+import type { CountChanged, TypedExpression } from "../../expressions/typed.ts";
 import {
   commonType,
   decimalShapeOf,
@@ -19,12 +19,13 @@ import {
 import { comparerOf } from "../../values/compare.ts";
 import { cutScale, parseDecimal, powerOfTenWhole, rescale } from "../../values/decimal.ts";
 import type { Value, Whole } from "../../values/value.ts";
-import { divideWhole, multiplyWhole, negateWhole, wrapLong } from "../../values/whole.ts";
+import { divideWhole, multiplyWhole, negateWhole } from "../../values/whole.ts";
 import { type Call, type FunctionDefinition, misfit, type SimpleFunction, simpleFunction } from "../base/definition.ts";
 import { integer, number, takes } from "../base/parameters.ts";
 import type { Implementation } from "../base/strict.ts";
 import { converted } from "../cast/convert.ts";
-import { toDouble, wrapInteger } from "../cast/numbers.ts";
+import { toDouble } from "../cast/numbers.ts";
+import { integerFitter } from "../cast/overflow.ts";
 
 const define = (names: string | readonly string[], declared: Omit<SimpleFunction, "group">): FunctionDefinition =>
   simpleFunction(names, { ...declared, group: "arithmetic" });
@@ -70,11 +71,13 @@ const realOfTwo = (
 const radiansPerDegree = 0.017453292519943295;
 const degreesPerRadian = 57.29577951308232;
 
-function absolute({ kind }: SqlType): Implementation {
+function absolute(type: SqlType, changed?: CountChanged): Implementation {
+  const { kind } = type;
   if (kind === "FLOAT" || kind === "DOUBLE") return Math.abs;
   const size = (value: Whole): Whole => (value < 0 ? negateWhole(value) : value);
   if (kind === "DECIMAL") return size;
-  return kind === "BIGINT" ? (value: Whole) => wrapLong(size(value)) : (value: Whole) => wrapInteger(size(value), kind);
+  const fitted = integerFitter("a result of ABS", type, changed);
+  return (value: Whole) => fitted(size(value));
 }
 
 const signOf = (value: Whole): number => (value > 0 ? 1 : value < 0 ? -1 : 0);
@@ -140,18 +143,17 @@ function rounded(name: string, about: string, round: Rounding): FunctionDefiniti
       const digits = digitsOf(args);
       return { kind: "DECIMAL", ...(digits === null ? type! : roundedShape(type!, digits)), nullable: true };
     },
-    make: ([type], result) => {
+    make: ([type], result, { changed }) => {
       if (isApproximate(type!)) return roundedReal(type!.kind === "FLOAT", round);
       const { scale } = decimalShapeOf(type!);
       const target = decimalShapeOf(result).scale;
-      return (value: Whole, digits = 0) =>
-        wrapLongUnlessDecimal(rescale(roundedTo(value, scale, digits, round), scale, target), type!);
+      const compute = (value: Whole, digits = 0) => rescale(roundedTo(value, scale, digits, round), scale, target);
+      if (type!.kind === "DECIMAL") return compute;
+      const fitted = integerFitter(`a result of ${name}`, type!, changed);
+      return (value: Whole, digits?: number) => fitted(compute(value, digits));
     },
   });
 }
-
-const wrapLongUnlessDecimal = (value: Whole, { kind }: SqlType): Whole =>
-  kind === "DECIMAL" ? value : wrapInteger(value, kind);
 
 /** Rounds a DECIMAL to `digits` digits after the point, or to tens and hundreds if `digits` is negative. The result has the same scale. */
 function roundedTo(value: Whole, scale: number, digits: number, round: Rounding): Whole {
@@ -229,13 +231,14 @@ export const mathFunctions: readonly FunctionDefinition[] = [
     about: "The number without its sign.",
     takes: [takes([{ text: "a number", accepts: (type) => isNumeric(type) || type.kind.startsWith("INTERVAL") }])],
     gives: same0,
-    make: ([type]) =>
+    make: ([type], _, { changed }) =>
       absolute(
         type!.kind === "INTERVAL_TIME"
           ? { kind: "BIGINT", nullable: false }
           : type!.kind === "INTERVAL_MONTH"
             ? { kind: "INT", nullable: false }
             : type!,
+        changed,
       ),
   }),
   define("SIGN", {

@@ -1,7 +1,7 @@
 // The operators + - * / % on numbers. The result of integers has the larger of both types, and wraps around when it overflows. A DECIMAL result that needs
 // more than 38 digits is null.
 import { SqlError } from "../../errors.ts";
-import type { ScalarFunction, TypedExpression } from "../../expressions/typed.ts";
+import type { CountChanged, ScalarFunction, TypedExpression } from "../../expressions/typed.ts";
 import {
   type DecimalRule,
   decimalShapeOf,
@@ -15,12 +15,13 @@ import {
   sumShape,
   withNullable,
 } from "../../types/index.ts";
-import { divideDecimal, fitsDecimal, rescale } from "../../values/decimal.ts";
+import { divideDecimal, rescale } from "../../values/decimal.ts";
 import type { Value, Whole } from "../../values/value.ts";
-import { addWhole, divideWhole, multiplyWhole, remainderWhole, subtractWhole, wrapLong } from "../../values/whole.ts";
+import { addWhole, divideWhole, multiplyWhole, remainderWhole, subtractWhole } from "../../values/whole.ts";
 import type { Call } from "../base/definition.ts";
 import { type Implementation, strictly } from "../base/strict.ts";
-import { toDouble, wrapInteger } from "../cast/numbers.ts";
+import { toDouble } from "../cast/numbers.ts";
+import { decimalFitter, integerFitter } from "../cast/overflow.ts";
 
 export type Operator = "+" | "-" | "*" | "/" | "%";
 
@@ -82,8 +83,8 @@ export function arithmetic(operator: Operator, { args, at }: Call): TypedExpress
 const arithmeticFunction = (operator: Operator): ScalarFunction => ({
   name: operator,
   isDeterministic: true,
-  compile(args, [left, right], result) {
-    return strictly(implementation(operator, left!, right!, result), args);
+  compile(args, [left, right], result, { changed }) {
+    return strictly(implementation(operator, left!, right!, result, changed), args);
   },
 });
 
@@ -95,12 +96,18 @@ const functions: Readonly<Record<Operator, ScalarFunction>> = {
   "%": arithmeticFunction("%"),
 };
 
-function implementation(operator: Operator, left: SqlType, right: SqlType, result: SqlType): Implementation {
+function implementation(
+  operator: Operator,
+  left: SqlType,
+  right: SqlType,
+  result: SqlType,
+  changed?: CountChanged,
+): Implementation {
   if (isApproximate(result)) return floating(operator, left, right, result);
   const compute =
     decimalShapeOf(left).scale === 0 && decimalShapeOf(right).scale === 0 && result.kind !== "DECIMAL"
-      ? integers(operator, result)
-      : decimals(operator, left, right, result);
+      ? integers(operator, result, changed)
+      : decimals(operator, left, right, result, changed);
   return operator === "/" || operator === "%" ? notByZero(compute) : compute;
 }
 
@@ -116,17 +123,23 @@ function floating(operator: Operator, left: SqlType, right: SqlType, result: Sql
 
 type WholeRule = (left: Whole, right: Whole) => Value;
 
-function integers(operator: Operator, { kind }: SqlType): WholeRule {
+function integers(operator: Operator, result: SqlType, changed?: CountChanged): WholeRule {
   const compute = wholeRules[operator];
-  if (kind === "BIGINT") return (left, right) => wrapLong(compute(left, right));
-  return (left, right) => wrapInteger(compute(left, right), kind);
+  const fitted = integerFitter(`a result of ${operator}`, result, changed);
+  return (left, right) => fitted(compute(left, right));
 }
 
-function decimals(operator: Operator, left: SqlType, right: SqlType, result: SqlType): WholeRule {
-  const { precision, scale } = decimalShapeOf(result);
+function decimals(
+  operator: Operator,
+  left: SqlType,
+  right: SqlType,
+  result: SqlType,
+  changed?: CountChanged,
+): WholeRule {
+  const { scale } = decimalShapeOf(result);
   const leftScale = decimalShapeOf(left).scale;
   const rightScale = decimalShapeOf(right).scale;
-  const fitted = (value: Whole): Value => (fitsDecimal(value, precision) ? value : null);
+  const fitted = decimalFitter(`a result of ${operator}`, result, changed);
   if (operator === "/") return (a, b) => fitted(divideDecimal(a, leftScale, b, rightScale, scale));
   const compute = wholeRules[operator];
   if (operator === "*") return (a, b) => fitted(rescale(compute(a, b), leftScale + rightScale, scale));

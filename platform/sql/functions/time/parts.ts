@@ -20,7 +20,7 @@ import { floorRemainderWhole } from "../../values/whole.ts";
 import { type Call, callOf, type FunctionDefinition, misfit } from "../base/definition.ts";
 import { type Implementation, strictly } from "../base/strict.ts";
 import { converted } from "../cast/convert.ts";
-import { toDouble } from "../cast/numbers.ts";
+import { toDouble, wrapInteger } from "../cast/numbers.ts";
 import { ceilOfNumber, floorOfNumber } from "../math/functions.ts";
 import { timeArithmetic } from "../operators/time-arithmetic.ts";
 import { clockFields, dateFields, edgeOfDay, monthsBetween } from "./fields.ts";
@@ -219,17 +219,21 @@ function added(call: Call): TypedExpression {
   return timeArithmetic("+", callOf("+", [start, intervalOf(unit, count!, call)], call.at))!;
 }
 
-const low32 = (value: number): number => Number(BigInt.asIntN(32, BigInt(Math.trunc(value))));
+const overflowOfDifference = "a result of TIMESTAMPDIFF has overflowed INT and wrapped around; use a longer unit";
 
 const difference = (size: number, isMonths: boolean): ScalarFunction => ({
   name: "TIMESTAMPDIFF",
   isDeterministic: true,
-  compile(args, [from, to]) {
+  compile(args, [from, to], _, { changed }) {
     const [fromMs, toMs] = [from!, to!].map(msReader);
     if (isMonths)
       return strictly((a: Value, b: Value) => Math.trunc(monthsBetween(fromMs!(a), toMs!(b)) / size) + 0, args);
-    // The result is an INT, which overflows like every other.
-    return strictly((a: Value, b: Value) => low32((toMs!(b) - fromMs!(a)) / size), args);
+    return strictly((a: Value, b: Value) => {
+      const count = Math.trunc((toMs!(b) - fromMs!(a)) / size);
+      const result = wrapInteger(count, "INT");
+      if (result !== count) changed?.(overflowOfDifference, `${count}`);
+      return result;
+    }, args);
   },
 });
 

@@ -1,7 +1,7 @@
 // Checks and converts the arguments of the functions that depend on a row's place among the others, such as RANK and LAG.
 import { type Place, SqlError } from "../../errors.ts";
 import { foldConstants, type TypedExpression } from "../../expressions/index.ts";
-import { castTo } from "../../functions/cast/convert.ts";
+import { anyChangeOf, castTo } from "../../functions/cast/convert.ts";
 import { toDouble } from "../../functions/cast/numbers.ts";
 import {
   arrayType,
@@ -71,8 +71,11 @@ export function typeOfPlaceCall(
 export const computedArgs = (args: readonly TypedExpression[], at: Place): TypedExpression[] =>
   args.map((arg, index) => (index === 2 ? convertedFallback(arg, args[0]!.type, at) : arg));
 
+const changedFallback = anyChangeOf("the default of LAG or LEAD");
+
 function convertedFallback(fallback: TypedExpression, type: SqlType, at: Place): TypedExpression {
-  return isSameType(fallback.type, type, false) ? fallback : castTo(fallback, withoutLengths(type), false, at);
+  if (isSameType(fallback.type, type, false)) return fallback;
+  return castTo(fallback, withoutLengths(type), false, at, changedFallback);
 }
 
 /** A conversion to the returned type neither cuts nor pads strings and bytes. */

@@ -14,7 +14,7 @@ export function expressionText(expression: TypedExpression, columns: readonly Pl
   }
   const { args, fn, type } = expression;
   if (fn.name.startsWith(".")) return `${expressionText(args[0]!, columns)}${fn.name}`;
-  const texts = args.map((arg) => expressionText(arg, columns));
+  const texts = (fn.shownArgs?.(args) ?? args).map((arg) => expressionText(arg, columns));
   if (fn.name === "CAST" || fn.name === "TRY_CAST") return `${fn.name}(${texts[0]} AS ${type.kind})`;
   return `${fn.name}(${texts.join(", ")})`;
 }

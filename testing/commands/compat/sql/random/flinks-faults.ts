@@ -133,6 +133,12 @@ function isCutToSearched(searched: Step, listed: Step): boolean {
   return isCut && isDeepStrictEqual(casterOf(listed.type, searched.type, utc)?.(listed.value!), searched.value);
 }
 
+function isCutToElement(array: Step, searched: Step): boolean {
+  if (!isKnown(array) || !isKnown(searched) || array.type.kind !== "ARRAY") return false;
+  const cut = casterOf(searched.type, array.type.element, utc)?.(searched.value!);
+  return typeof cut === "string" && !cut.startsWith(searched.value as string) && (array.value as Value[]).includes(cut);
+}
+
 /** Calls for which Flink's value is wrong. A row may differ only if one of its calls is such a call, with such arguments. */
 const wrongCalls: readonly ((step: Step, row: DifferingRow) => boolean)[] = [
   // Flink prints the entries of a map in the order of a hash table.
@@ -178,6 +184,9 @@ const wrongCalls: readonly ((step: Step, row: DifferingRow) => boolean)[] = [
     name === "IN" &&
     value !== true &&
     list.some((listed) => isCutToSearched(unconverted(searched!), unconverted(listed))),
+  // Flink cuts a searched text to the length of the array's elements, and so finds 'ab' in ARRAY['a'].
+  ({ args: [array, searched], name, value }) =>
+    name === "ARRAY_CONTAINS" && value === false && isCutToElement(array!, searched!),
   // PRINTF writes the address of a Java object.
   ({ args, name }) =>
     name === "PRINTF" && args.some((arg) => isKnown(arg) && (isConstructed(arg.type) || isBinary(arg.type))),
