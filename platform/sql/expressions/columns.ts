@@ -1,6 +1,6 @@
 // Resolves a name such as `t.a.b` to a column of a table or to a field inside the column's value.
 import { type Place, SqlError } from "../errors.ts";
-import { isComposite, orNull, type SqlType, withNullable } from "../types/index.ts";
+import { isComposite, orNull, type SqlType } from "../types/index.ts";
 import type { Row, Value } from "../values/value.ts";
 import type { Compute, ScalarFunction, TypedExpression } from "./typed.ts";
 
@@ -59,7 +59,7 @@ export function fieldOf(value: TypedExpression, name: string, at: Place): TypedE
     kind: "call",
     fn: fieldFunction(name, index),
     args: [value],
-    type: type.nullable ? orNull(field.type) : withNullable(field.type, field.type.nullable),
+    type: type.nullable ? orNull(field.type) : { ...field.type, ...(type.hidesNulls && { hidesNulls: true }) },
     at,
   };
 }

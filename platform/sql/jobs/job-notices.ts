@@ -137,7 +137,7 @@ export class JobNotices {
     const changedCount = sum(changes, ({ count }) => count);
     if (changedCount === this.#changedCount) return;
     const reasons = changes.map(({ reason }) => reason).join("; ");
-    const text = `The job has changed values that do not fit their types, so its results may be wrong: ${reasons}. Declare its input with CREATE TABLE and types that fit, and create the materialized table again.`;
+    const text = `The job has changed values that do not fit their types, so its results may be wrong: ${reasons}. Use types that fit, in its query or in a CREATE TABLE for its input, and create the materialized table again.`;
     if (!this.all.some((notice) => notice.text === text))
       await this.raise({ subject: "changed-values", kind: "doubtful", text });
     this.#changedCount = changedCount;

@@ -127,6 +127,9 @@ describe("arguments of another type than the column", () => {
     "SELECT id, MAX(x) + 0.1 AS x FROM lags WHERE id IN (0, 2) GROUP BY id",
     "SELECT id, SUM(x) + 0.1 AS x FROM lags WHERE id IN (0, 2) GROUP BY id",
     "SELECT id, AVG(x) + 0.1 AS x FROM lags WHERE id IN (0, 2) GROUP BY id",
+    "SELECT * FROM (SELECT id, LAG(x, 0, 0) OVER (ORDER BY id) + 0.1 AS x FROM lags) WHERE id IN (0, 2)",
+    `SELECT id, s.r.f + 0.1 AS x
+      FROM (SELECT id, CAST(ROW(x) AS ROW<f DECIMAL(4, 2) NOT NULL>) AS r FROM lags) AS s WHERE id IN (0, 2)`,
   ])("COALESCE sees the NULL of a LAG in %s", (inner) => {
     const lags = "SELECT id, LAG(price, 1, 0) OVER (ORDER BY id) AS x FROM t";
     const query = `WITH lags AS (${lags}) SELECT id, CAST(COALESCE(x, 9) AS DOUBLE) FROM (${inner})`;

@@ -19,7 +19,7 @@ import {
 import { printerOf } from "../../values/print.ts";
 import type { Value } from "../../values/value.ts";
 import { type Caster, casterOf } from "./caster.ts";
-import { changeTestOf, type LossTest, overflowTestOf } from "./losses.ts";
+import { changeTestOf, type LossTestMaker, overflowTestOf, wrapAroundTestOf } from "./losses.ts";
 
 const shownMax = 60;
 
@@ -29,20 +29,17 @@ const shown = (value: Value): string => shortened(typeof value === "string" ? `'
 
 /** Which results of a conversion the job counts as changed values, and what its warning says. */
 export interface CountedLoss {
-  readonly testOf: (from: SqlType, to: SqlType, zone: TimeZone) => LossTest | null;
+  readonly testOf: LossTestMaker;
   readonly reasonOf: (typeName: string) => string;
 }
 
 const overflow: CountedLoss = {
   testOf: overflowTestOf,
-  reasonOf: (typeName) => `a number was converted to ${typeName}, which is too small for it; use a wider type`,
+  reasonOf: (typeName) => `a value was converted to ${typeName}, which is too small for it; use a wider type`,
 };
 
 /** TRY_CAST asks for NULL where a value does not fit, so only an integer that wraps around is a loss. */
-const wrapAround: CountedLoss = {
-  ...overflow,
-  testOf: (from, to) => (to.kind === "DECIMAL" ? null : overflowTestOf(from, to)),
-};
+const wrapAround: CountedLoss = { ...overflow, testOf: wrapAroundTestOf };
 
 /** For a value that a function converts to the type of its first argument, where even rounding is unexpected. */
 export const anyChangeOf = (subject: string): CountedLoss => ({

@@ -27,7 +27,7 @@ export function wantedKeyOf(from: SqlType, to: SqlType, context: RunContext): (v
   return (value) => {
     if (value === null) return null;
     const result = cast?.(value);
-    return result === undefined || isChanged(value, result) ? undefined : key(result);
+    return result === undefined || isChanged?.(value, result) ? undefined : key(result);
   };
 }
 

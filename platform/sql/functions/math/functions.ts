@@ -25,7 +25,7 @@ import { integer, number, takes } from "../base/parameters.ts";
 import type { Implementation } from "../base/strict.ts";
 import { converted } from "../cast/convert.ts";
 import { toDouble } from "../cast/numbers.ts";
-import { integerFitter } from "../cast/overflow.ts";
+import { decimalFitter, integerFitter } from "../cast/overflow.ts";
 
 const define = (names: string | readonly string[], declared: Omit<SimpleFunction, "group">): FunctionDefinition =>
   simpleFunction(names, { ...declared, group: "arithmetic" });
@@ -147,10 +147,9 @@ function rounded(name: string, about: string, round: Rounding): FunctionDefiniti
       if (isApproximate(type!)) return roundedReal(type!.kind === "FLOAT", round);
       const { scale } = decimalShapeOf(type!);
       const target = decimalShapeOf(result).scale;
-      const compute = (value: Whole, digits = 0) => rescale(roundedTo(value, scale, digits, round), scale, target);
-      if (type!.kind === "DECIMAL") return compute;
-      const fitted = integerFitter(`a result of ${name}`, type!, changed);
-      return (value: Whole, digits?: number) => fitted(compute(value, digits));
+      const fitterOf = result.kind === "DECIMAL" ? decimalFitter : integerFitter;
+      const fitted = fitterOf(`a result of ${name}`, result, changed);
+      return (value: Whole, digits = 0) => fitted(rescale(roundedTo(value, scale, digits, round), scale, target));
     },
   });
 }

@@ -2,7 +2,7 @@
 
 import { addMonths, dayMs } from "@blumfeld/core/java";
 import { SqlError } from "../../errors.ts";
-import type { ScalarFunction, TypedExpression } from "../../expressions/typed.ts";
+import type { CountChanged, ScalarFunction, TypedExpression } from "../../expressions/typed.ts";
 import {
   isDateTime,
   isInterval,
@@ -14,10 +14,10 @@ import {
 } from "../../types/index.ts";
 import { distanceDaysMax, distanceMsMax, momentOf, timestampOf } from "../../values/calendar.ts";
 import type { Value, Whole } from "../../values/value.ts";
-import { addWhole, floorRemainderWhole, subtractWhole, whole, wrapLong } from "../../values/whole.ts";
+import { addWhole, floorRemainderWhole, subtractWhole, whole } from "../../values/whole.ts";
 import type { Call } from "../base/definition.ts";
 import { type Implementation, strictly } from "../base/strict.ts";
-import { toDouble } from "../cast/numbers.ts";
+import { toDouble, wrapInteger } from "../cast/numbers.ts";
 import type { Operator } from "./arithmetic.ts";
 
 /** The expression for an operator with an interval on at least one side. Null: the operator does not take these types. */
@@ -95,15 +95,21 @@ function msPlusMonths(ms: number, months: number): number {
   return addMonths(days, months) * dayMs + (ms - days * dayMs);
 }
 
-const wrapped = (value: Whole, kind: string): Value =>
-  kind === "INTERVAL_MONTH" ? Number(value) | 0 : wrapLong(value);
+function intervalFitter({ kind }: SqlType, changed?: CountChanged): (length: Whole) => Whole {
+  return (length) => {
+    const result = wrapInteger(length, kind === "INTERVAL_MONTH" ? "INT" : "BIGINT");
+    if (result !== length) changed?.("an interval has overflowed and wrapped around", `${length}`);
+    return result;
+  };
+}
 
 const intervalSum = (operator: "+" | "-"): ScalarFunction => ({
   name: operator,
   isDeterministic: true,
-  compile(args, _types, result) {
+  compile(args, _types, result, { changed }) {
     const compute = operator === "+" ? addWhole : subtractWhole;
-    return strictly((left: Whole, right: Whole) => wrapped(compute(left, right), result.kind), args);
+    const fitted = intervalFitter(result, changed);
+    return strictly((left: Whole, right: Whole) => fitted(compute(left, right)), args);
   },
 });
 const intervalSums = { "+": intervalSum("+"), "-": intervalSum("-") } as const;
@@ -111,11 +117,12 @@ const intervalSums = { "+": intervalSum("+"), "-": intervalSum("-") } as const;
 const multipliedInterval: ScalarFunction = {
   name: "*",
   isDeterministic: true,
-  compile(args, [, factor], result) {
+  compile(args, [, factor], result, { changed }) {
+    const fitted = intervalFitter(result, changed);
     const factorOf = toDouble(factor!);
     const scaled = (interval: Whole, by: Value): Value => {
       const cut = Math.trunc(Number(interval) * factorOf(by)) + 0;
-      return wrapped(Number.isSafeInteger(cut) ? cut : whole(BigInt(Number.isFinite(cut) ? cut : 0)), result.kind);
+      return fitted(Number.isSafeInteger(cut) ? cut : whole(BigInt(Number.isFinite(cut) ? cut : 0)));
     };
     return strictly(scaled, args);
   },

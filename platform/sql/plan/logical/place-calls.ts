@@ -59,12 +59,16 @@ export function typeOfPlaceCall(
   if (distance !== undefined) requireInteger(foldConstants(distance, constants), `the distance of ${name}`, at);
   // If the partition has no row at this distance, LAG and LEAD return their third argument, or null without one.
   if (fallback === undefined) return orNull(value.type);
-  const converted = foldConstants(convertedFallback(fallback, value.type, at), constants);
-  if (isChanged(foldConstants(fallback, constants), converted)) {
+  // The job computes the default again, and counts what that changes.
+  const uncounted = { ...constants, changed: undefined };
+  const converted = foldConstants(convertedFallback(fallback, value.type, at), uncounted);
+  if (isChanged(foldConstants(fallback, uncounted), converted)) {
     const problem = `the default of ${name} does not fit ${typeText(orNull(value.type))}`;
     throw new SqlError("validate", `${problem}; CAST the first argument to a wider type`, at);
   }
-  return fallback.type.nullable ? orNull(value.type) : { ...notNull(value.type), hidesNulls: value.type.nullable };
+  if (fallback.type.nullable) return orNull(value.type);
+  const hidesNulls = [value, fallback].some(({ type }) => type.nullable || type.hidesNulls === true);
+  return { ...notNull(value.type), hidesNulls };
 }
 
 /** The arguments as they are computed. The plan keeps them as they were written, because stored jobs find their state by its text. */
