@@ -1,6 +1,4 @@
 // The frame of a function with OVER: the rows around the current one that the function sees.
-import type { Whole } from "../../values/value.ts";
-import { addWhole } from "../../values/whole.ts";
 import type { RowFunction, RowOrder } from "../base/row.ts";
 import type { RowList } from "./partition-rows.ts";
 
@@ -14,8 +12,8 @@ export interface Frame {
    * The distance from the current row to the first row of the frame, and to the last one. Negative numbers mean PRECEDING, positive ones FOLLOWING, and 0 is
    * CURRENT ROW. Infinity stands for UNBOUNDED.
    */
-  readonly from: Whole;
-  readonly to: Whole;
+  readonly from: number | bigint;
+  readonly to: number | bigint;
 }
 
 export interface FrameOptions {
@@ -45,13 +43,13 @@ export function frameAt(place: RowPlace, options: FrameOptions): [number, number
   return [Math.max(start, 0), Math.min(end, place.rows.length - 1)];
 }
 
-function rangeStart({ at, firstEqual, rows }: RowPlace, distance: Whole, options: FrameOptions): number {
+function rangeStart({ at, firstEqual, rows }: RowPlace, distance: number | bigint, options: FrameOptions): number {
   if (distance === Number.NEGATIVE_INFINITY) return 0;
   const limit = distance === 0 ? null : limitOf(rows, at, distance, options);
   return limit === null ? firstEqual : firstPlace(rows, options, (value) => value >= limit);
 }
 
-function rangeEnd({ afterEqual, at, rows }: RowPlace, distance: Whole, options: FrameOptions): number {
+function rangeEnd({ afterEqual, at, rows }: RowPlace, distance: number | bigint, options: FrameOptions): number {
   if (distance === Number.POSITIVE_INFINITY) return rows.length - 1;
   const limit = distance === 0 ? null : limitOf(rows, at, distance, options);
   return (limit === null ? afterEqual : firstPlace(rows, options, (value) => value > limit)) - 1;
@@ -61,10 +59,15 @@ function rangeEnd({ afterEqual, at, rows }: RowPlace, distance: Whole, options: 
  * Returns the value of ORDER BY at which the frame of a RANGE begins or ends. Null if the current row has NULL there: this end of the frame is then at the
  * first or last row that has NULL too.
  */
-function limitOf(rows: RowList, at: number, distance: Whole, { rangeOf }: FrameOptions): number | bigint | null {
+function limitOf(
+  rows: RowList,
+  at: number,
+  distance: number | bigint,
+  { rangeOf }: FrameOptions,
+): number | bigint | null {
   const value = rangeOf!(rows.at(at)!);
   if (value === null) return null;
-  return isWhole(value) && isWhole(distance) ? addWhole(value, distance) : Number(value) + Number(distance);
+  return isWhole(value) && isWhole(distance) ? BigInt(value) + BigInt(distance) : Number(value) + Number(distance);
 }
 
 const isWhole = (value: number | bigint): boolean => typeof value === "bigint" || Number.isSafeInteger(value);
