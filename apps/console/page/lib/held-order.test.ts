@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { type Order, sorted } from "./held-order.ts";
+import { nextOrder, nothingHeld, type Order, sorted } from "./held-order.ts";
 
 interface Row {
   readonly name: string;
@@ -27,4 +27,14 @@ test("rows keep their places while their figures change, and new ones come last"
   ]);
   const later = [{ name: "a", behind: 50 }, { name: "new", behind: 99 }, ...rows.slice(1)];
   expect(names(sorted(later, order, places))).toBe("bcanew");
+});
+
+test("rows that appear after the list has settled keep their places too", () => {
+  const options = { by: "behind", isLive: true, isFilling: false };
+  const withNew = (behind: number): Row[] => [...rows, { name: "x", behind: 2 }, { name: "y", behind }];
+  const first = nextOrder(rows, order, options, nothingHeld, 1000);
+  const grown = nextOrder(withNew(0), order, options, first.held, 10_000);
+  const changed = nextOrder(withNew(99), order, options, grown.held, 15_000);
+  expect([first, grown, changed].map((each) => names(each.rows))).toEqual(["bca", "bcaxy", "bcaxy"]);
+  expect(changed.oldSinceMs).toBe(1000);
 });

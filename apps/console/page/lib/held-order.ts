@@ -49,24 +49,47 @@ interface HoldOptions {
 /** If figures change this soon after the rows were sorted, the rows are sorted again at once, because the user is not used to their order yet. */
 const settlingMs = 3000;
 
+/** The order in which the user has last seen the rows. */
+export interface Held {
+  /** The `by` of that order. */
+  readonly by: string;
+  readonly places: ReadonlyMap<string, number>;
+  /** When the rows were sorted. */
+  readonly atMs: number;
+}
+
+export const nothingHeld: Held = { by: "", places: new Map(), atMs: 0 };
+
+/** Orders the rows of an update, and returns what to hold for the next one. */
+export function nextOrder<Row>(
+  rows: readonly Row[],
+  order: Order<Row>,
+  { by, isFilling, isLive }: HoldOptions,
+  held: Held,
+  nowMs: number,
+): Omit<HeldOrder<Row>, "sortAgain"> & { readonly held: Held } {
+  const placesOf = (shown: readonly Row[]) => new Map(shown.map((row, index) => [order.nameOf(row), index]));
+  const fresh = sorted(rows, order);
+  const isSeen = isLive && held.by === by && held.places.size > 0;
+  if (isSeen && nowMs - held.atMs > settlingMs) {
+    const kept = sorted(rows, order, held.places);
+    const isRight = kept.every((row, index) => row === fresh[index]);
+    // New rows get places too, or they would move among each other.
+    return { rows: kept, oldSinceMs: isRight ? null : held.atMs, held: { ...held, places: placesOf(kept) } };
+  }
+  // Sorting again does not prolong the settling, or frequent updates would move the rows for ever.
+  const atMs = isSeen ? held.atMs : nowMs;
+  return { rows: fresh, oldSinceMs: null, held: { by, places: placesOf(isFilling ? [] : fresh), atMs } };
+}
+
 export function useHeldOrder<Row>(rows: readonly Row[], order: Order<Row>, options: HoldOptions): HeldOrder<Row> {
-  const { by, isFilling, isLive } = options;
+  const { by, isFilling } = options;
   const [turn, setTurn] = useState(0);
-  const held = useRef({ key: "", places: new Map<string, number>(), atMs: 0 });
+  const held = useRef(nothingHeld);
   const { oldSinceMs, rows: shown } = useMemo(() => {
-    const key = `${by} ${turn}`;
-    const { atMs, key: before, places } = held.current;
-    const fresh = sorted(rows, order);
-    const isSeen = isLive && before === key && places.size > 0;
-    if (isSeen && Date.now() - atMs > settlingMs) {
-      const kept = sorted(rows, order, places);
-      const isRight = kept.every((row, index) => row === fresh[index]);
-      return { rows: kept, oldSinceMs: isRight ? null : atMs };
-    }
-    const now = isFilling ? new Map<string, number>() : new Map(fresh.map((row, index) => [order.nameOf(row), index]));
-    // Sorting again does not prolong the settling, or frequent updates would move the rows for ever.
-    held.current = { key, places: now, atMs: isSeen ? atMs : Date.now() };
-    return { rows: fresh, oldSinceMs: null };
+    const next = nextOrder(rows, order, { ...options, by: `${by} ${turn}` }, held.current, Date.now());
+    held.current = next.held;
+    return next;
   }, [rows, by, isFilling, turn]);
   return { rows: shown, oldSinceMs, sortAgain: () => setTurn((old) => old + 1) };
 }

@@ -82,17 +82,24 @@ describe("the page of a living cluster", { timeout: testMsMax }, () => {
 
   test("check 8: while rates change for a minute, no row changes its place and nothing shifts", async () => {
     const names = ["rate-a", "rate-b", "rate-c", "rate-d"];
-    await lab().admin.createTopics(names.map((name) => ({ name, partitions: 1 })));
+    const create = (some: readonly string[]) => lab().admin.createTopics(some.map((name) => ({ name, partitions: 1 })));
+    await create(names.slice(0, 2));
     const { page } = await lab().open("#/topics?sort=-rate");
-    await page.getByRole("link", { name: "rate-d" }).waitFor();
-    await expect.poll(() => page.locator("td .wait").count(), patiently).toBe(0);
+    const untilShown = async (name: string): Promise<void> => {
+      await page.getByRole("link", { name }).waitFor();
+      await expect.poll(() => page.locator("td .wait").count(), patiently).toBe(0);
+      // A list may still be sorted again in its first three seconds.
+      await page.waitForTimeout(3500);
+    };
+    await untilShown("rate-b");
+    // Topics that appear later must keep their places too.
+    await create(names.slice(2));
+    await untilShown("rate-d");
     const places = (): Promise<unknown> =>
       page.evaluate(`[...document.querySelectorAll("h1, main input, main .button.main, th, td, .opener")].map((one) => {
         const { x, y, width, height } = one.getBoundingClientRect();
         return [one.matches(".opener") ? one.textContent : one.tagName, x, y, width, height].join(" ");
       })`);
-    // A list may still be sorted again in its first three seconds.
-    await page.waitForTimeout(3500);
     const before = await places();
     // Each topic in turn gets more records than all before it, so that each would come first in a list that sorts itself.
     for (let second = 0; second < 60; second++) {
