@@ -1,8 +1,8 @@
 // npm run check -- compat sql-queries: runs random queries and expressions here and on the real Apache Flink. Both must
 // have the same types, send the same changes and leave the same rows, or refuse the query in the same stage.
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { delimiter, join } from "node:path";
+import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { seededRandom } from "@blumfeld/core/base";
 import { differencesIn, type ExpressionCase } from "@blumfeld/sql/expressions/test-support/golden-expressions.ts";
@@ -67,7 +67,7 @@ async function answersOf(questions: readonly object[]): Promise<{ answers: reado
   writeFileSync(asked, questions.map((each) => `${JSON.stringify(each)}\n`).join(""));
   const env = {
     FLINK_ORACLE_HOME: join(cacheDir, "flink-oracle"),
-    PATH: `${await fetchJava17()}${delimiter}${process.env.PATH}`,
+    FLINK_ORACLE_JAVA: await fetchJava17(),
     PYTHONDONTWRITEBYTECODE: "1",
   };
   const program = goldenPath("tools/flink-oracle/run.py");
@@ -75,6 +75,7 @@ async function answersOf(questions: readonly object[]): Promise<{ answers: reado
     deadlineMs: minutesMax * 60_000,
     env,
   });
+  if (!existsSync(answered)) throw new Error(`Flink has not started: ${output}`);
   const lines = readFileSync(answered, "utf8").split("\n");
   rmSync(work, { recursive: true, force: true });
   return { answers: lines.filter((line) => line.trim() !== "").map((line) => JSON.parse(line) as Answer), output };
