@@ -64,9 +64,10 @@ export async function runCopy(cluster: Cluster, name: string): Promise<Checklist
     await working("a paused one is replaced", [replacement, third]);
     second.resume();
     const code = await second.ended();
+    const lastEvents = JSON.stringify(events.filter(({ member }) => member === second.name).slice(-3));
     list.note(
       "the one that was paused is fenced",
-      code === fencedCode ? "" : `it ended with ${code}: ${second.errors}`,
+      code === fencedCode ? "" : `it ended with ${code}: ${lastEvents} ${second.errors}`,
     );
     // The process is paused for longer than its session lasts. So its partitions go to other members, and its transaction must not commit their offsets.
     third.pause();
