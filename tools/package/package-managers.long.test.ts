@@ -41,7 +41,9 @@ test.each([
 ])("%s installs packages that use each other", { timeout: installMsMax }, async (manager, command, flags) => {
   const folder = mkdtempSync(join(tmpdir(), "blumfeld-manager-"));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-  writeInto(folder, { "tool/package.json": "{}", "user/package.json": "{}", "user/program.mjs": program });
+  // Plug'n'Play resolves `import` only if the project or one of its dependencies has this type.
+  const manifest = JSON.stringify({ type: "module" });
+  writeInto(folder, { "tool/package.json": "{}", "user/package.json": manifest, "user/program.mjs": program });
   await npmInstall(join(folder, "tool"), [manager]);
   // Yarn 4 does not read npm's settings, and refuses those of Yarn 1.
   const env: Record<string, string> = manager.startsWith("@yarnpkg/")
