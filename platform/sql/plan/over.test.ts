@@ -110,6 +110,7 @@ describe("arguments of another type than the column", () => {
     ["COUNT(*) OVER (ORDER BY 9000000000000000000 + id RANGE 1 PRECEDING)", ["1", "2", "2", "2"]],
     [`COUNT(*) OVER (ORDER BY ${day} RANGE INTERVAL '1' DAY PRECEDING)`, ["1", "2", "2", "2"]],
     ["COUNT(*) OVER (ORDER BY id RANGE 1.5 PRECEDING)", ["1", "2", "2", "2"]],
+    ["COUNT(*) OVER (ORDER BY id RANGE '1' PRECEDING)", ["1", "2", "2", "2"]],
     ["COUNT(*) OVER (ORDER BY price RANGE 1 PRECEDING)", ["1", "1", "2", "1"]],
     ["COUNT(*) OVER (ORDER BY price RANGE 1.5 PRECEDING)", ["1", "1", "2", "2"]],
     ["COUNT(*) OVER (ORDER BY CAST(price AS DECIMAL(30, 24)) RANGE 1 PRECEDING)", ["1", "1", "2", "1"]],
@@ -153,6 +154,8 @@ describe("arguments of another type than the column", () => {
   test.each([
     [`COUNT(*) OVER (ORDER BY ${day} RANGE INTERVAL '1' MONTH PRECEDING)`, "cannot be months or years"],
     ["COUNT(*) OVER (ORDER BY id RANGE CAST(NULL AS INT) PRECEDING)", "cannot be NULL"],
+    ["COUNT(*) OVER (ORDER BY id RANGE 'x' PRECEDING)", "a number or an interval, not CHAR(1)"],
+    ["COUNT(*) OVER (ORDER BY CAST(id AS STRING) RANGE 1 PRECEDING)", "a number or a time in ORDER BY, not STRING"],
     ["PARSE_JSON('[1, 2]')[1.0]", "array[integer]"],
   ])("%s is refused", (expression, message) => expect(() => column(expression)).toThrow(message));
 });

@@ -1,10 +1,19 @@
 // Resolves functions with OVER.
-import { dayMs } from "@blumfeld/core/java";
+import { dayMs, decimalParts } from "@blumfeld/core/java";
 import { type Place, SqlError } from "../../errors.ts";
 import { isAggregate, type TypedExpression, typeAggregate } from "../../expressions/index.ts";
 import { toDouble } from "../../functions/cast/numbers.ts";
 import type { BoundNode, ExpressionNode, PlacedCall, SelectNode, SortNode, WindowNode } from "../../syntax/tree.ts";
-import { isInterval, isNumeric, isTimestamp, type SqlType } from "../../types/index.ts";
+import {
+  isCharacter,
+  isDateTime,
+  isInterval,
+  isNumeric,
+  isTimestamp,
+  orNull,
+  type SqlType,
+  typeText,
+} from "../../types/index.ts";
 import type { PlanContext } from "../base/context.ts";
 import { columnAt } from "../base/expression.ts";
 import { makeOver, withValues } from "../logical/make.ts";
@@ -113,13 +122,25 @@ function typeCall(
   return { call: { kind: "aggregate", call: typed }, type: typed.type };
 }
 
+const hasDistances = (type: SqlType): boolean => isNumeric(type) || isDateTime(type) || isInterval(type);
+
 /** The distance of a RANGE. It is in days for a DATE, and in milliseconds for other times. */
 function distanceOf(node: ExpressionNode, orderType: SqlType | undefined, context: PlanContext): number {
   const { type, value } = constantOf(node, context);
   if (value === null) throw new SqlError("validate", "the distance of RANGE cannot be NULL", node.at);
+  if (orderType !== undefined && !hasDistances(orderType)) {
+    const problem = `RANGE with a distance needs a number or a time in ORDER BY, not ${typeText(orNull(orderType))}`;
+    throw new SqlError("validate", `${problem}; use ROWS, or CAST the column`, node.at);
+  }
   if (isInterval(type))
     return intervalMsOf(node, "the distance of RANGE", context) / (orderType?.kind === "DATE" ? dayMs : 1);
-  if (!isNumeric(type)) return Number(value);
+  if (isCharacter(type) && decimalParts(value as string) !== null) return Number(value);
+  if (!isNumeric(type))
+    throw new SqlError(
+      "validate",
+      `the distance of RANGE is a number or an interval, not ${typeText(orNull(type))}`,
+      node.at,
+    );
   if (orderType !== undefined && isTimestamp(orderType))
     throw new SqlError("validate", "RANGE over a time takes an interval, such as INTERVAL '5' SECOND", node.at);
   return toDouble(type)(value);
