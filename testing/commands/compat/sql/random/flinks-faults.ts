@@ -37,6 +37,10 @@ const described: readonly RegExp[] = [
   /CAST\(JSON_(ARRAY|OBJECT)\(.*: fails in the stage validate, not plan: STRING cannot be converted to/,
   // Both refuse a call that cannot take the result of a NULLIF of a text and a number. Blumfeld reports the NULLIF first, and Flink the call around it.
   /^(?!NULLIF).+NULLIF\(.*: fails in the stage plan, not validate: NULLIF compares a string with a number/,
+  // Both refuse a CASE of a number and a time. Flink notices it earlier if another call is around the CASE.
+  /^(?!CASE).+CASE WHEN.*: fails in the stage plan, not validate: \w+ cannot be converted to (DATE|TIMESTAMP)/,
+  // Both refuse an index after a number. Blumfeld's parser does so, and Flink when it checks the types.
+  /\d\[.*: fails in the stage parse, not validate: '\[' does not fit here/,
 ];
 
 /** Crashes of Flink where Blumfeld has an answer: what the query or expression must contain, and Flink's message. */
@@ -49,6 +53,10 @@ const crashes: readonly (readonly [text: RegExp, message: RegExp])[] = [
   [/CASE WHEN/, /^AssertionError: Cannot add expression of different type to set/],
   // Flink tries to compute all of two billion digits.
   [/(ROUND|TRUNCATE)\(/, /^ArithmeticException: BigInteger would overflow/],
+  // Flink takes a missing key of MAP[…] for -1, which INSTR refuses.
+  [/INSTR\(.*MAP\[/, /^IllegalArgumentException: nthAppearance must be positive/],
+  // Flink computes all arguments of COALESCE, also an invalid one after the first value.
+  [/COALESCE\(.*TO_DATE\(/, /^IllegalArgumentException: Illegal pattern character/],
   // INSTR from the smallest INT calls itself without end.
   [/INSTR\(/, /^StackOverflowError/],
   // The end of the part that OVERLAY replaces overflows.
