@@ -157,10 +157,16 @@ describe("with TLS and logins", () => {
     for (const part of [...serviceNames, "broker"]) {
       const pod = `${name}-${part}-0`;
       const status = (): Manifest => space.find("pod", pod).status.containerStatuses[0];
-      const { restartCount } = status();
-      await space.shell(pod, "(sleep 1; kill 1) &> /dev/null &");
-      await until(() => expect(status().restartCount).toBeGreaterThan(restartCount));
-      expect(status().lastState.terminated.exitCode, pod).toBe(0);
+      const terminate = async (): Promise<number | undefined> => {
+        const { restartCount } = status();
+        await space.shell(pod, "(sleep 1; kill 1) &> /dev/null &");
+        await until(() => expect(status().restartCount).toBeGreaterThan(restartCount));
+        const exitCode = status().lastState.terminated?.exitCode;
+        if (exitCode === undefined) await until(() => expect(status().ready).toBe(true));
+        return exitCode;
+      };
+      // Kubernetes sometimes reports a restart without the end of the container before it.
+      expect((await terminate()) ?? (await terminate()), pod).toBe(0);
     }
   });
 });
