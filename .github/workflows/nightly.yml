@@ -13,8 +13,8 @@ jobs:
     outputs:
       runs: ${{ steps.list.outputs.runs }}
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
       - id: list

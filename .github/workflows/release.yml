@@ -34,8 +34,8 @@ jobs:
     env:
       BLUMFELD_TESTED_EXECUTABLE: dist/executables/blum-${{ matrix.target }}${{ matrix.extension }}
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
         with:
           node-version: ${{ env.NODE_VERSION }}
       - run: npm ci
@@ -43,7 +43,7 @@ jobs:
       - if: runner.os == 'macOS'
         run: codesign --verify --strict --verbose "$BLUMFELD_TESTED_EXECUTABLE"
       - run: npx vitest run tools/executable/executable.system.test.ts
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: executable-${{ matrix.target }}
           path: dist/executables
@@ -53,22 +53,22 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
         with:
           node-version: ${{ env.NODE_VERSION }}
-      - uses: actions/setup-java@v4
+      - uses: actions/setup-java@v6
         with:
           distribution: temurin
           java-version: 25
       - run: npm ci
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           pattern: executable-*
           merge-multiple: true
           path: dist/executables
       - run: npm run release -- --executables dist/executables
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: release
           path: dist/release

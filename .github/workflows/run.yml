@@ -19,7 +19,7 @@ jobs:
       image: node:26-bookworm
       options: --init --cap-add SYS_ADMIN --cap-add NET_ADMIN --security-opt apparmor=unconfined
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           # `npm run check -- released` builds the released commits.
           fetch-depth: 0
@@ -27,11 +27,11 @@ jobs:
           git config --global --add safe.directory '*'
           apt-get update -q
           apt-get install -y -q --no-install-recommends iproute2
-      - uses: actions/setup-go@v5
+      - uses: actions/setup-go@v7
         with:
           go-version: "1.27"
           cache: false
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
       # Debian's versions of these are too old. conda-forge's Maven is too, so it only fetches the newer one.
