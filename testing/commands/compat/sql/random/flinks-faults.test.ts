@@ -33,6 +33,7 @@ test.each<[string, readonly [string, string], Pair, Pair]>([
   ["x IN (1.5, 7)", ["INT", "BOOLEAN"], [1, true], [2, true]],
   ["'a' IN (x)", ["STRING", "BOOLEAN"], ["ab", true], ["ba", true]],
   ["'a ' IN (x)", ["STRING", "BOOLEAN"], ["a b", true], ["", true]],
+  ["ARRAY_CONTAINS(ARRAY['a'], x)", ["CHAR(2)", "BOOLEAN NOT NULL"], ["ab", true], ["ba", true]],
   ["LOCATE('a', 'a', x)", ["INT", "INT"], [-2_147_483_648, 0], [-1, 0]],
 ])("%s", (expr, types, withCause, withoutCause) => {
   expect(differenceCount(expr, types, ...withCause)).toBe(0);
