@@ -51,8 +51,10 @@ const crashes: readonly (readonly [text: RegExp, message: RegExp])[] = [
   [/ \/ /, /^ClassCastException: .*RexCall cannot be cast to .*RexLiteral/],
   // Flink's planner simplifies a CASE, and then finds that the result has become NOT NULL.
   [/CASE WHEN/, /^AssertionError: Cannot add expression of different type to set/],
-  // Flink tries to compute all of two billion digits.
-  [/(ROUND|TRUNCATE)\(/, /^ArithmeticException: BigInteger would overflow/],
+  // Flink's planner computes a comparison of two constant rows, and then finds that the result has become NOT NULL.
+  [/ROW\(.* (=|<>) /, /^AssertionError: Conversion to relational algebra failed to preserve datatypes/],
+  // Flink tries to compute all of two billion digits, or their number overflows.
+  [/(ROUND|TRUNCATE)\(/, /^ArithmeticException: (BigInteger would overflow|Underflow)/],
   // Flink takes a missing key of MAP[…] for -1, which INSTR refuses.
   [/INSTR\(.*MAP\[/, /^IllegalArgumentException: nthAppearance must be positive/],
   // Flink computes all arguments of COALESCE, also an invalid one after the first value.
@@ -147,6 +149,17 @@ function isCutToElement(array: Step, searched: Step): boolean {
   return typeof cut === "string" && !cut.startsWith(searched.value as string) && (array.value as Value[]).includes(cut);
 }
 
+/** Whether an array is made with ARRAY[…], or from a map that is made with MAP[…]. */
+const isWrittenArray = ({ args, name }: Step): boolean =>
+  name === "ARRAY" || (["MAP_KEYS", "MAP_VALUES"].includes(name) && args[0]!.name === "MAP");
+
+/** The last digit of these functions' results differs between Java and JavaScript. */
+const approximateFunction = /^(LN|LOG\d*|EXP|POWER|A?(SIN|COS|TAN)[H2]?|COT)$/;
+
+function withoutLastDigits(text: string): string {
+  return text.replace(/\d+\.\d+/g, (number) => Number(number).toPrecision(15));
+}
+
 /** Calls for which Flink's value is wrong. A row may differ only if one of its calls is such a call, with such arguments. */
 const wrongCalls: readonly ((step: Step, row: DifferingRow) => boolean)[] = [
   // Flink prints the entries of a map in the order of a hash table.
@@ -161,23 +174,22 @@ const wrongCalls: readonly ((step: Step, row: DifferingRow) => boolean)[] = [
   // The hours, minutes and seconds of a DATE are 0. Flink takes its days for milliseconds.
   ({ args: [from], name, value }) => name === "EXTRACT" && from!.type.kind === "DATE" && value === 0,
   // For a text that does not fit the pattern, Flink's TO_DATE gives a day in the year 1705471, which some functions cut to 5471. If the expression gives a date
-  // that is neither moved by an interval nor chosen among several, it must be about that one.
+  // that is neither moved by an interval, nor rounded, nor chosen among several, it must be about that one.
   (step, { flinks, steps, type }) =>
     step.name === "TO_DATE" &&
     step.args.length === 2 &&
     makesNull(step) &&
     (!isDated(type) ||
-      steps.some((each) => movesNull(each) || each.name === "GREATEST" || each.name === "LEAST") ||
+      steps.some((each) => movesNull(each) || ["GREATEST", "LEAST", "FLOOR", "CEIL"].includes(each.name)) ||
       /^(\+170\d{4}|54[67]\d)-/.test(String(flinks))),
   // For a key that is missing in a map that was made with MAP[…], Flink gives -1 instead of NULL.
   ({ args: [map, key], name }) =>
     name === "ITEM" && map!.name === "MAP" && isKnown(map!) && !(map!.value as MapValue).keys.includes(key!.value!),
-  // Past the end of the keys or values of such a map, Flink gives an empty text or -1 instead of NULL.
+  // Past the end of the keys or values of such a map, or of ARRAY[…], Flink gives an empty text or -1 instead of NULL.
   (step) =>
     step.name === "ITEM" &&
     makesNull(step) &&
-    ["MAP_KEYS", "MAP_VALUES"].includes(step.args[0]!.name) &&
-    step.args[0]!.args[0]!.name === "MAP" &&
+    isWrittenArray(step.args[0]!) &&
     Number(step.args[1]!.value) > (step.args[0]!.value as readonly Value[]).length,
   // A number that is too large for a DECIMAL becomes NULL. If the number is NOT NULL, Flink does not expect that, and goes on with -1.
   (step) => step.name === "CAST" && step.type.kind === "DECIMAL" && !step.type.nullable && makesNull(step),
@@ -195,6 +207,12 @@ const wrongCalls: readonly ((step: Step, row: DifferingRow) => boolean)[] = [
   // Flink cuts a searched text to the length of the array's elements, and so finds 'ab' in ARRAY['a'].
   ({ args: [array, searched], name, value }) =>
     name === "ARRAY_CONTAINS" && value === false && isCutToElement(array!, searched!),
+  // The comparison of numbers allows for their last digit, but such a number may also be part of a text.
+  ({ name }, { flinks, steps: [result] }) =>
+    approximateFunction.test(name) &&
+    typeof flinks === "string" &&
+    typeof result!.value === "string" &&
+    withoutLastDigits(flinks) === withoutLastDigits(result!.value),
   // PRINTF writes the address of a Java object.
   ({ args, name }) =>
     name === "PRINTF" && args.some((arg) => isKnown(arg) && (isConstructed(arg.type) || isBinary(arg.type))),
