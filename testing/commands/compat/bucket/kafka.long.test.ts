@@ -45,6 +45,8 @@ test("Apache Kafka follows and leads such a topic, and opens its directories", {
   await admin.createTopic({ name: topic, assignments: Array(partitionCount).fill([1, 2, 3]), configs });
   const load = new NumberingLoad(mixed.bootstrapServers);
   load.start();
+  // A broker may not know the new topic yet. A write is confirmed only when all three have it.
+  await expect.poll(() => load.confirmed, patiently).toBeGreaterThan(0);
   for (const to of [1, 3, 2, 3, 1]) {
     for (let partition = 0; partition < partitionCount; partition++)
       await moveLeader(admin, { sleep }, { topic, partition, to });
