@@ -26,8 +26,9 @@ function pass(from: Readable, to: Writable): void {
 export async function startSlowBucket(parent?: string) {
   const lake = await startLake(parent);
   const { settings } = lake;
-  // The first write waits until the server has made its volumes.
-  await lake.objects.put("first", Buffer.alloc(1024 * 1024));
+  // The first write waits until the server has made its volumes, and the second until about 20 s after its start.
+  // Brokers would take that for a failing bucket, and replicate directly.
+  for (const key of ["first", "second"]) await lake.objects.put(key, Buffer.alloc(1024 * 1024));
   const agent = leanAgents().httpAgent;
   const proxy = createServer((incoming, outgoing) => {
     const { headers, method, url } = incoming;
