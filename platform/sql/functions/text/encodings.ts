@@ -138,16 +138,16 @@ const hashed = (name: string, algorithm: string, length: number): FunctionDefini
   define(
     name,
     {
-      forms: [`${name}(text)`],
-      about: `The ${name} hash of the string's UTF-8, as ${length} hexadecimal digits.`,
-      takes: [takes([text])],
+      forms: [`${name}(text)`, `${name}(bytes)`],
+      about: `The ${name} hash of the string's UTF-8, or of the bytes, as ${length} hexadecimal digits.`,
+      takes: [takes([text]), takes([bytes])],
       gives: charType(length),
-      make: () => (value: string) => createHash(algorithm).update(value).digest("hex"),
+      make: () => (value: string | Uint8Array) => createHash(algorithm).update(value).digest("hex"),
     },
     "hashes",
   );
 
-function sha2(value: string, bits: number): string {
+function sha2(value: string | Uint8Array, bits: number): string {
   if (![224, 256, 384, 512].includes(bits))
     throw new SqlError("run", `SHA2 has lengths of 224, 256, 384 and 512 bits, not ${bits}`);
   return createHash(`sha${bits}`).update(value).digest("hex");
@@ -253,9 +253,9 @@ export const encodingFunctions: readonly FunctionDefinition[] = [
   define(
     "SHA2",
     {
-      forms: ["SHA2(string, bits)"],
-      about: "The SHA-2 hash of the string's UTF-8, with 224, 256, 384 or 512 bits.",
-      takes: [takes([text, integer])],
+      forms: ["SHA2(string, bits)", "SHA2(bytes, bits)"],
+      about: "The SHA-2 hash of the string's UTF-8, or of the bytes, with 224, 256, 384 or 512 bits.",
+      takes: [takes([text, integer]), takes([bytes, integer])],
       gives: varcharType(128),
       make: () => sha2,
     },
