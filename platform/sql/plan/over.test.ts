@@ -40,6 +40,22 @@ test.each(["a", "a DESC", "a NULLS LAST", "a DESC NULLS FIRST"])(
 );
 
 test.each([
+  ["9007199254740993 PRECEDING AND CURRENT ROW", [1, 2, 2]],
+  ["'+9007199254740993' PRECEDING AND CURRENT ROW", [1, 2, 2]],
+  ["CURRENT ROW AND 9007199254740993 FOLLOWING", [2, 2, 1]],
+  ["9007199254740993.5 FOLLOWING AND UNBOUNDED FOLLOWING", [1, 0, 0]],
+  ["0.99999999999999999999 PRECEDING AND CURRENT ROW", [1, 1, 1]],
+])("RANGE BETWEEN %s uses all digits of the distance", (frame, wanted) => {
+  const rows: InputItem[] = ["0", "9007199254740993", "9007199254740994"].map((a, id) => ["+I", id, a]);
+  const counts = finalRows(
+    `SELECT id, COUNT(*) OVER (ORDER BY a RANGE BETWEEN ${frame}) FROM t`,
+    { t: ["(id INT, a BIGINT) WITH ('connector' = 'rows')", ...rows] },
+    "batch",
+  );
+  expect(counts).toEqual(wanted.map((count, id) => [id, String(count)]));
+});
+
+test.each([
   "ROWS BETWEEN UNBOUNDED PRECEDING AND UNBOUNDED FOLLOWING",
   "ROWS BETWEEN CURRENT ROW AND UNBOUNDED FOLLOWING",
   "ROWS BETWEEN 3 PRECEDING AND 1 PRECEDING",

@@ -128,6 +128,8 @@ export interface OverFrame {
    */
   readonly from: number;
   readonly to: number;
+  /** Both distances as decimal texts, because a number holds only about 16 of their digits. */
+  readonly exact?: { readonly from: string; readonly to: string };
 }
 
 export interface WindowSpec {

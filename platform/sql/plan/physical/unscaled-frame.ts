@@ -11,9 +11,10 @@ import type { OverFrame } from "../logical/node.ts";
 
 export function unscaledFrameOf(frame: OverFrame, orderType: SqlType | undefined): Frame {
   const scale = orderType === undefined ? null : scaleOf(orderType);
-  if (frame.unit !== "RANGE" || scale === null) return frame;
+  const { exact, unit } = frame;
+  if (unit !== "RANGE" || scale === null || exact === undefined) return frame;
   // A fraction of the last digit must not widen the frame, so its start is rounded up, and its end down.
-  return { unit: "RANGE", from: negateWhole(flooredAt(scale, -frame.from)), to: flooredAt(scale, frame.to) };
+  return { unit, from: unscaled(exact.from, scale, "up"), to: unscaled(exact.to, scale, "down") };
 }
 
 /** The digits that the stored integer has below the unit of a distance. Null for types that are not stored as exact numbers. */
@@ -22,14 +23,16 @@ function scaleOf(type: SqlType): number | null {
   return isTimestamp(type) && "precision" in type ? Math.log10(unitsPerMs(type.precision)) : null;
 }
 
-/** `distance` × 10^`scale`, rounded down. It is computed from the distance's decimal digits. */
-function flooredAt(scale: number, distance: number): Whole {
-  const parts = decimalParts(String(distance));
-  if (parts === null) return distance;
+/** `distance` × 10^`scale`, rounded to an integer. */
+function unscaled(distance: string, scale: number, rounding: "up" | "down"): Whole {
+  const number = Number(distance);
+  // An extreme exponent would make the exact digits too many to compute.
+  if (!Number.isFinite(number) || number === 0) return number;
+  const parts = decimalParts(distance)!;
   const digits = whole(BigInt(parts.digits));
   const ownScale = parts.fractionLength - parts.exponent;
-  const size = cutScale(digits, ownScale, scale);
-  if (!parts.isNegative) return size;
-  const isCut = rescale(size, scale, ownScale) !== digits;
-  return negateWhole(isCut ? addWhole(size, 1) : size);
+  const cut = cutScale(digits, ownScale, scale);
+  const isAwayFromZero = rounding === (parts.isNegative ? "down" : "up");
+  const size = isAwayFromZero && rescale(cut, scale, ownScale) !== digits ? addWhole(cut, 1) : cut;
+  return parts.isNegative ? negateWhole(size) : size;
 }

@@ -1,12 +1,13 @@
 // Resolves functions with OVER.
-import { dayMs, decimalParts } from "@blumfeld/core/java";
+import { dayMs, decimalParts, decimalText } from "@blumfeld/core/java";
 import { type Place, SqlError } from "../../errors.ts";
 import { isAggregate, type TypedExpression, typeAggregate } from "../../expressions/index.ts";
-import { toDouble } from "../../functions/cast/numbers.ts";
 import type { BoundNode, ExpressionNode, PlacedCall, SelectNode, SortNode, WindowNode } from "../../syntax/tree.ts";
 import {
+  decimalShapeOf,
   isCharacter,
   isDateTime,
+  isExact,
   isInterval,
   isNumeric,
   isTimestamp,
@@ -14,6 +15,7 @@ import {
   type SqlType,
   typeText,
 } from "../../types/index.ts";
+import type { Whole } from "../../values/value.ts";
 import type { PlanContext } from "../base/context.ts";
 import { columnAt } from "../base/expression.ts";
 import { makeOver, withValues } from "../logical/make.ts";
@@ -124,8 +126,8 @@ function typeCall(
 
 const hasDistances = (type: SqlType): boolean => isNumeric(type) || isDateTime(type) || isInterval(type);
 
-/** The distance of a RANGE. It is in days for a DATE, and in milliseconds for other times. */
-function distanceOf(node: ExpressionNode, orderType: SqlType | undefined, context: PlanContext): number {
+/** The distance of a RANGE, as a decimal text. It is in days for a DATE, and in milliseconds for other times. */
+function distanceOf(node: ExpressionNode, orderType: SqlType | undefined, context: PlanContext): string {
   const { type, value } = constantOf(node, context);
   if (value === null) throw new SqlError("validate", "the distance of RANGE cannot be NULL", node.at);
   if (orderType !== undefined && !hasDistances(orderType)) {
@@ -133,8 +135,8 @@ function distanceOf(node: ExpressionNode, orderType: SqlType | undefined, contex
     throw new SqlError("validate", `${problem}; use ROWS, or CAST the column`, node.at);
   }
   if (isInterval(type))
-    return intervalMsOf(node, "the distance of RANGE", context) / (orderType?.kind === "DATE" ? dayMs : 1);
-  if (isCharacter(type) && decimalParts(value as string) !== null) return Number(value);
+    return String(intervalMsOf(node, "the distance of RANGE", context) / (orderType?.kind === "DATE" ? dayMs : 1));
+  if (isCharacter(type) && decimalParts(value as string) !== null) return value as string;
   if (!isNumeric(type))
     throw new SqlError(
       "validate",
@@ -143,7 +145,7 @@ function distanceOf(node: ExpressionNode, orderType: SqlType | undefined, contex
     );
   if (orderType !== undefined && isTimestamp(orderType))
     throw new SqlError("validate", "RANGE over a time takes an interval, such as INTERVAL '5' SECOND", node.at);
-  return toDouble(type)(value);
+  return isExact(type) ? decimalText(value as Whole, decimalShapeOf(type).scale) : String(value);
 }
 
 function frameOf(
@@ -153,16 +155,17 @@ function frameOf(
 ): OverFrame | null {
   if (frame === null)
     return orderBy.length > 0 ? null : { unit: "ROWS", from: Number.NEGATIVE_INFINITY, to: Number.POSITIVE_INFINITY };
-  const bound = (node: BoundNode): number => {
+  const bound = (node: BoundNode): string => {
     if (!("value" in node)) {
-      if (node.kind === "current") return 0;
-      return node.kind === "unboundedPreceding" ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY;
+      if (node.kind === "current") return "0";
+      return node.kind === "unboundedPreceding" ? "-Infinity" : "Infinity";
     }
     const distance =
       frame.unit === "ROWS"
-        ? countOfNode(node.value, "the distance of ROWS", context)
+        ? String(countOfNode(node.value, "the distance of ROWS", context))
         : distanceOf(node.value, orderType, context);
-    return node.kind === "preceding" ? -distance : distance;
+    if (node.kind !== "preceding") return distance;
+    return distance.startsWith("-") ? distance.slice(1) : distance.replace(/^\+?/, "-");
   };
   const hasDistance = [frame.from, frame.to].some((node) => node !== null && "value" in node);
   if (frame.unit === "RANGE" && hasDistance && orderBy.length > 1)
@@ -171,5 +174,6 @@ function frameOf(
       "RANGE with a distance needs a single column in ORDER BY, because it measures the difference of that column's values",
       orderBy[1]!.value.at,
     );
-  return { unit: frame.unit, from: bound(frame.from), to: frame.to === null ? 0 : bound(frame.to) };
+  const exact = { from: bound(frame.from), to: frame.to === null ? "0" : bound(frame.to) };
+  return { unit: frame.unit, from: Number(exact.from), to: Number(exact.to), exact };
 }
