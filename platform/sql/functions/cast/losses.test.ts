@@ -54,6 +54,17 @@ test.each([
   expect(await compute(expression, x)).toEqual({ text, warnings: [] });
 });
 
+test.each([
+  "JSON_STRING(MAP[x, 1])",
+  "JSON_OBJECT('a' VALUE MAP[x, 1, 'null', 2])",
+  "JSON_ARRAY(ARRAY[MAP[x, 1]])",
+  "JSON_ARRAYAGG(MAP[x, 1])",
+  "JSON_OBJECTAGG('a' VALUE MAP[x, 1])",
+])("%s refuses a NULL key instead of writing it as a text", async (expression) => {
+  await expect(compute(expression, "CAST(NULL AS STRING)")).rejects.toThrow("a map has a NULL key");
+  expect((await compute(expression, "CAST('key' AS STRING)")).text).toContain('"key":1');
+});
+
 const intMin = "CAST(-2147483648 AS INT)";
 const year = (number: number): string => `TIMESTAMP '${number}-01-01 00:00:00'`;
 
@@ -74,6 +85,7 @@ describe("a computed value", () => {
     ["CAST(ROW(1, x) AS ROW<a INT, b DECIMAL(3, 0)>)", "1000", "(1, NULL)", /converted to ROW/],
     ["ROUND(x, -1)", `CAST('${"9".repeat(38)}' AS DECIMAL(38, 0))`, null, /ROUND does not fit DECIMAL\(38, 0\)/],
     ["DATE '2020-01-01' + x * INTERVAL '1' MONTH", "4294967297", "2020-02-01", /an interval has overflowed/],
+    ["-(x * INTERVAL '1' MONTH) < INTERVAL '0' MONTH", intMin, "TRUE", /an interval has overflowed.*\(2147483648\)/],
     [`LAG(${year(2020)}, 1, x) OVER (ORDER BY x)`, "'2020-01-01 10:00:00.987'", "2020-01-01 10:00:00", /LAG/],
     ["LAG(x > 1, 1, 7) OVER (ORDER BY x)", "1", "TRUE", /^the default of LAG/],
     ["CAST(x AS DECIMAL(3, 1))", "100", null, /converted to DECIMAL\(3, 1\)/],

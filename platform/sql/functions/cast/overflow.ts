@@ -17,6 +17,14 @@ export function integerFitter(subject: string, { kind }: SqlType, changed?: Coun
   };
 }
 
+export function intervalFitter({ kind }: SqlType, changed?: CountChanged): (length: Whole) => Whole {
+  return (length) => {
+    const result = wrapInteger(length, kind === "INTERVAL_MONTH" ? "INT" : "BIGINT");
+    if (result !== length) changed?.("an interval has overflowed and wrapped around", `${length}`);
+    return result;
+  };
+}
+
 export function decimalFitter(subject: string, type: SqlType, changed?: CountChanged): (value: Whole) => Whole | null {
   const { precision } = decimalShapeOf(type);
   const problem = `${subject} does not fit ${typeText(orNull(type))}, and became NULL`;

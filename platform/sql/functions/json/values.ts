@@ -11,6 +11,7 @@ import {
   readJson,
   writeJson,
 } from "@blumfeld/core/json";
+import { SqlError } from "../../errors.ts";
 import { isCharacter, type SqlType } from "../../types/index.ts";
 import { momentOf } from "../../values/calendar.ts";
 import { timestampText } from "../../values/date-time-text.ts";
@@ -116,6 +117,8 @@ function mapConverter(convert: ToJson | null): ToJson | null {
   if (convert === null) return null;
   return (map) => {
     const { keys, values } = map as MapValue;
-    return new Map(keys.map((key, index) => [String(key), convert(values[index]!)]));
+    if (keys.includes(null))
+      throw new SqlError("run", "a map has a NULL key, which JSON cannot hold; replace the key with COALESCE");
+    return new Map(keys.map((key, index) => [key as string, convert(values[index]!)]));
   };
 }

@@ -2,7 +2,7 @@
 
 import { addMonths, dayMs } from "@blumfeld/core/java";
 import { SqlError } from "../../errors.ts";
-import type { CountChanged, ScalarFunction, TypedExpression } from "../../expressions/typed.ts";
+import type { ScalarFunction, TypedExpression } from "../../expressions/typed.ts";
 import {
   isDateTime,
   isInterval,
@@ -17,7 +17,8 @@ import type { Value, Whole } from "../../values/value.ts";
 import { addWhole, floorRemainderWhole, subtractWhole, whole } from "../../values/whole.ts";
 import type { Call } from "../base/definition.ts";
 import { type Implementation, strictly } from "../base/strict.ts";
-import { toDouble, wrapInteger } from "../cast/numbers.ts";
+import { toDouble } from "../cast/numbers.ts";
+import { intervalFitter } from "../cast/overflow.ts";
 import type { Operator } from "./arithmetic.ts";
 
 /** The expression for an operator with an interval on at least one side. Null: the operator does not take these types. */
@@ -93,14 +94,6 @@ function shiftedTimestamp(precision: number, isMonths: boolean, sign: number): I
 function msPlusMonths(ms: number, months: number): number {
   const days = Math.floor(ms / dayMs);
   return addMonths(days, months) * dayMs + (ms - days * dayMs);
-}
-
-function intervalFitter({ kind }: SqlType, changed?: CountChanged): (length: Whole) => Whole {
-  return (length) => {
-    const result = wrapInteger(length, kind === "INTERVAL_MONTH" ? "INT" : "BIGINT");
-    if (result !== length) changed?.("an interval has overflowed and wrapped around", `${length}`);
-    return result;
-  };
 }
 
 const intervalSum = (operator: "+" | "-"): ScalarFunction => ({

@@ -3,22 +3,18 @@
 import type { ScalarFunction, TypedExpression } from "../../expressions/typed.ts";
 import { isApproximate, isInterval, isNumeric } from "../../types/index.ts";
 import type { Whole } from "../../values/value.ts";
-import { negateWhole, wrapLong } from "../../values/whole.ts";
+import { negateWhole } from "../../values/whole.ts";
 import { type Call, misfit } from "../base/definition.ts";
 import { strictly } from "../base/strict.ts";
-import { wrapInteger } from "../cast/numbers.ts";
-import { integerFitter } from "../cast/overflow.ts";
+import { integerFitter, intervalFitter } from "../cast/overflow.ts";
 
 const negation: ScalarFunction = {
   name: "NEGATE",
   isDeterministic: true,
   compile(args, [type], _, { changed }) {
-    const { kind } = type!;
     if (isApproximate(type!)) return strictly((value: number) => -value, args);
-    if (kind === "DECIMAL") return strictly(negateWhole, args);
-    if (kind === "INTERVAL_TIME") return strictly((value: Whole) => wrapLong(negateWhole(value)), args);
-    if (kind === "INTERVAL_MONTH") return strictly((months: number) => wrapInteger(0 - months, "INT"), args);
-    const fitted = integerFitter("a result of -", type!, changed);
+    if (type!.kind === "DECIMAL") return strictly(negateWhole, args);
+    const fitted = isInterval(type!) ? intervalFitter(type!, changed) : integerFitter("a result of -", type!, changed);
     return strictly((value: Whole) => fitted(negateWhole(value)), args);
   },
 };
