@@ -27,6 +27,8 @@ test.each<[string, readonly [string, string], Pair, Pair]>([
   ["TO_DATE(x, 'yyyy-MM')", ["STRING", "DATE"], ["abc", "+1705471-09-27"], ["2020-01", "+1705471-09-27"]],
   ["MAP_VALUES(MAP['a', 5])[x]", ["INT", "INT"], [2, -1], [1, -1]],
   ["(ARRAY[-3, 0])[x]", ["INT", "INT"], [3, -1], [2, -1]],
+  ["ARRAY_SLICE(ARRAY[1, 2, 2], x, 0)[1]", ["INT", "INT"], [2, -1], [1, -1]],
+  ["ARRAY_SLICE(ARRAY[1, 2, 2], 1, x)[2]", ["INT", "INT"], [null, -1], [2, -1]],
   ["CEIL(TO_DATE(x, 'yyyy-MM') TO WEEK)", ["STRING", "DATE"], ["a,b", "2337-05-28"], ["2020-01", "2337-05-28"]],
   ["JSON_ARRAY(LN(x))", ["INT", "STRING NOT NULL"], [3, "[1.0986122886681098]"], [3, "[1.0986122886691098]"]],
   ["CARDINALITY(MAP['a', 1, x, 2])", ["STRING", "INT NOT NULL"], ["a", 2], ["b", 1]],
@@ -52,6 +54,17 @@ test("the years after 9999 and before 0 may be printed otherwise in one column, 
       .length;
   };
   expect([countWith("2020-01-01"), countWith("2021-01-01")]).toEqual([0, 1]);
+});
+
+test("COALESCE may be a FLOAT in Flink only if its first argument is a DECIMAL", () => {
+  const columns = [
+    ["n", "DECIMAL(38, 18)"],
+    ["d", "DOUBLE"],
+    ["f", "FLOAT"],
+  ] as const;
+  const results = ["COALESCE(n, f)", "COALESCE(d, f)"].map((expr) => ({ expr, type: "FLOAT", values: [] }));
+  const differences = differencesIn({ id: "", columns, rows: [], results }, isAllowed);
+  expect(differences).toEqual(["COALESCE(d, f): has the type DOUBLE, not FLOAT"]);
 });
 
 test("only a variance of -1 stands for null", () => {

@@ -39,6 +39,10 @@ const described: readonly RegExp[] = [
   /^(?!NULLIF).+NULLIF\(.*: fails in the stage plan, not validate: NULLIF compares a string with a number/,
   // Both refuse a CASE of a number and a time. Flink notices it earlier if another call is around the CASE.
   /^(?!CASE).+CASE WHEN.*: fails in the stage plan, not validate: \w+ cannot be converted to (DATE|TIMESTAMP)/,
+  // If a DECIMAL, such as the columns m and n, comes before a FLOAT in COALESCE, Flink rounds it to a FLOAT.
+  /COALESCE\([mn], .*: has the type (.*)DOUBLE(.*), not \1FLOAT\2$/,
+  // Both refuse a field that ROW(…) does not have. Within POSITION, Flink's parser already does so.
+  /POSITION\(\(ROW\(.*: fails in the stage validate, not parse: no column is named \w+; there are EXPR\$0/,
   // Both refuse an index after a number. Blumfeld's parser does so, and Flink when it checks the types.
   /\d\[.*: fails in the stage parse, not validate: '\[' does not fit here/,
 ];
@@ -49,8 +53,8 @@ const crashes: readonly (readonly [text: RegExp, message: RegExp])[] = [
   [/MAP_(UNION|FROM_ARRAYS)\(.*\)\[/, /^ClassCastException: .*MapDataForMap\w+ cannot be cast to .*GenericMapData/],
   // Flink's planner takes a divisor for a literal although it is a call.
   [/ \/ /, /^ClassCastException: .*RexCall cannot be cast to .*RexLiteral/],
-  // Flink's planner simplifies a CASE, and then finds that the result has become NOT NULL.
-  [/CASE WHEN/, /^AssertionError: Cannot add expression of different type to set/],
+  // Flink's planner simplifies a CASE or a COALESCE, and then finds that the result has become NOT NULL.
+  [/CASE WHEN|COALESCE\(/, /^AssertionError: Cannot add expression of different type to set/],
   // Flink's planner computes a comparison of two constant rows, and then finds that the result has become NOT NULL.
   [/ROW\(.* (=|<>) /, /^AssertionError: Conversion to relational algebra failed to preserve datatypes/],
   // Flink tries to compute all of two billion digits, or their number overflows.
@@ -149,9 +153,9 @@ function isCutToElement(array: Step, searched: Step): boolean {
   return typeof cut === "string" && !cut.startsWith(searched.value as string) && (array.value as Value[]).includes(cut);
 }
 
-/** Whether an array is made with ARRAY[…], or from a map that is made with MAP[…]. */
+/** Whether an array is made with ARRAY[…] or ARRAY_SLICE, or from a map that is made with MAP[…]. */
 const isWrittenArray = ({ args, name }: Step): boolean =>
-  name === "ARRAY" || (["MAP_KEYS", "MAP_VALUES"].includes(name) && args[0]!.name === "MAP");
+  ["ARRAY", "ARRAY_SLICE"].includes(name) || (["MAP_KEYS", "MAP_VALUES"].includes(name) && args[0]!.name === "MAP");
 
 /** The last digit of these functions' results differs between Java and JavaScript. */
 const approximateFunction = /^(LN|LOG\d*|EXP|POWER|A?(SIN|COS|TAN)[H2]?|COT)$/;
@@ -185,12 +189,14 @@ const wrongCalls: readonly ((step: Step, row: DifferingRow) => boolean)[] = [
   // For a key that is missing in a map that was made with MAP[…], Flink gives -1 instead of NULL.
   ({ args: [map, key], name }) =>
     name === "ITEM" && map!.name === "MAP" && isKnown(map!) && !(map!.value as MapValue).keys.includes(key!.value!),
-  // Past the end of the keys or values of such a map, or of ARRAY[…], Flink gives an empty text or -1 instead of NULL.
+  // Past the end of the keys or values of such a map, or of such an array, Flink gives an empty text or -1 instead of NULL.
   (step) =>
     step.name === "ITEM" &&
     makesNull(step) &&
     isWrittenArray(step.args[0]!) &&
     Number(step.args[1]!.value) > (step.args[0]!.value as readonly Value[]).length,
+  // Flink does so too if the whole slice is NULL.
+  ({ args: [array], name }) => name === "ITEM" && array!.name === "ARRAY_SLICE" && array!.value === null,
   // A number that is too large for a DECIMAL becomes NULL. If the number is NOT NULL, Flink does not expect that, and goes on with -1.
   (step) => step.name === "CAST" && step.type.kind === "DECIMAL" && !step.type.nullable && makesNull(step),
   // If keys of MAP[…] turn out to be equal only when the query runs, Flink's map has the key twice.
