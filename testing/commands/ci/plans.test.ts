@@ -75,6 +75,15 @@ test("every run has every seeded check on the commit's seeds, and a kill test ke
     expect(checks.find((check) => check.name === name)!.command).toContain(`${short} --seed ${ciSeed}`);
 });
 
+test("a changed rule for Flink's faults is tested with a fixed seed, and a release with the commit's seed too", () => {
+  const change = changeOf(["testing/commands/compat/sql/random/flinks-faults.ts"]);
+  for (const plan of [plainPlan, changedPlan])
+    expect(optionalOf(change, 1, plan).filter((name) => name.startsWith("sql-queries"))).toEqual(["sql-queries-known"]);
+  const search = checks.find(({ name }) => name === "sql-queries")!;
+  expect(search.isForRelease).toBe(true);
+  expect(search.command).not.toContain("BLUMFELD_SEED=");
+});
+
 test("the reference cases are listed where they exist", () => {
   expect(checks.map(({ command }) => command)).toContain(judges);
   expect(allChecks([], false).map(({ command }) => command)).not.toContain(judges);

@@ -21,7 +21,7 @@ const closingSeconds = 30;
 const pathCountMax = 500;
 
 const isOptional = (check: Check, change: Change): boolean =>
-  check.isInEveryRun !== true && (check.isForRelease !== true || change.hasOwnFileOf(check));
+  check.isInEveryRun !== true && check.isSearch !== true && (check.isForRelease !== true || change.hasOwnFileOf(check));
 
 /** `.ci/run`: the checks of every run, then those that the change can affect, and then the others. */
 export function plainPlan(checks: readonly Check[], change: Change, seed: number): Plan {

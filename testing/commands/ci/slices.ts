@@ -75,7 +75,7 @@ export const furtherSlices: Readonly<Record<string, readonly Slice[]>> = {
   standby: [["standby-source"], ["standby-backup"]],
   "cdc-postgres": [["cdc-postgres-all", compat("cdc-postgres")]],
   streams: [["streams-topologies"]],
-  sql: [["sql-queries"]],
+  sql: [["sql-queries"], ["sql-queries-known", `BLUMFELD_SEED=840284595 ${compat("sql-queries")}`]],
   console: [["console-cluster"], ["console-services"], ["console-use"]],
 };
 
@@ -85,7 +85,7 @@ const releaseSlices = new Set([
   ...["cdc-postgres", "formats-kafka", "formats-ours", "bucket-kafka-tools", "bucket-franz-go"],
   ...["rolling-upgrade-0.4", "rolling-upgrade-0.3"],
   // They gain from fresh seeds, which the hunt gives them.
-  ...["sql-queries", "streams-topologies"],
+  ...["sql-queries", "sql-queries-known", "streams-topologies"],
 ]);
 
 const dockerMachineSlices = new Set([
@@ -101,6 +101,7 @@ export const slices: readonly Check[] = longRuns.flatMap(({ full, slice = full, 
     name,
     command,
     isForRelease: run.isForRelease === true || releaseSlices.has(name),
+    isSearch: name === "sql-queries",
     needsDockerMachine: dockerMachineSlices.has(name),
   }));
 });

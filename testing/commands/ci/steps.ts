@@ -20,6 +20,8 @@ export interface Check {
   readonly isInEveryRun?: boolean;
   /** Whether it belongs to the release's list instead of the list of behaviour. */
   readonly isForRelease?: boolean;
+  /** Whether most seeds find something that no change has caused, so that a run with a time limit never has it. */
+  readonly isSearch?: boolean;
 }
 
 /** Reference cases that may not be in this repository, because of their licence. */
