@@ -120,11 +120,12 @@ class ChangesMeasure implements ConnectMeasure {
     const sentMs = new Map<number, number>();
     const delays: number[] = [];
     await using consumer = new Consumer({ bootstrapServers: this.#options.bootstrap });
-    await consumer.assign([{ topic, partition: 0, startAt: 2 * this.#rowCount }]);
+    await using admin = new Admin({ bootstrapServers: this.#options.bootstrap });
+    await consumer.assign([{ topic, partition: 0, startAt: await endOffset(admin, topic) }]);
     const reading = (async () => {
-      for await (const message of consumer.messages()) {
-        // The ids begin at 1, and each row has one record.
-        const id = message.offset + 1;
+      for await (const _message of consumer.messages()) {
+        // Each row has one record.
+        const id = first + delays.length;
         delays.push(performance.now() - sentMs.get(id)!);
         if (delays.length === total) return;
       }
@@ -194,7 +195,7 @@ async function endOffset(admin: Admin, topic: string): Promise<number> {
 }
 
 /**
- * Waits until the topic has records for all rows, the first of them at the offset `from`. Returns how many of these records were written per second,
+ * Waits until the topic has records for all rows, which follow `from` earlier records. Returns how many of these records were written per second,
  * according to their timestamps.
  */
 export async function recordRate(
@@ -212,12 +213,15 @@ export async function recordRate(
     if (problem !== null || performance.now() > untilMs)
       throw new Error(`${topic} has ${offset} of ${end} records. ${problem ?? "The connector is too slow."}`);
   }
-  const timeOf = async (offset: number): Promise<number> => {
-    await using consumer = new Consumer({ bootstrapServers: bootstrap });
-    await consumer.assign([{ topic, partition: 0, startAt: offset }]);
-    for await (const message of consumer.messages()) return message.timestamp;
-    throw new Error("no record");
-  };
-  const seconds = ((await timeOf(end - 1)) - (await timeOf(from))) / 1000;
-  return count / Math.max(seconds, 0.001);
+  // The markers of transactions take offsets too, so the records have to be counted.
+  await using consumer = new Consumer({ bootstrapServers: bootstrap });
+  await consumer.assign([{ topic, partition: 0, startAt: 0 }]);
+  let readCount = 0;
+  let firstMs = 0;
+  for await (const { timestamp } of consumer.messages()) {
+    if (readCount === from) firstMs = timestamp;
+    readCount++;
+    if (readCount === end) return count / Math.max((timestamp - firstMs) / 1000, 0.001);
+  }
+  throw new Error(`${topic} has ended after ${readCount} of ${end} records.`);
 }
