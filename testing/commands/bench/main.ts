@@ -1,4 +1,4 @@
-// npm run check -- bench [-- MEASURE…] [--against kafka] [--node 24] [--rounds N] [--quick] [--write] [--json]
+// npm run check -- bench [-- MEASURE…] [--against kafka] [--node 26] [--rounds N] [--quick] [--write] [--json]
 // Measures how fast Blumfeld is and what it costs, and with `--against kafka` the same for Apache Kafka. Tests never
 // assert speed: on shared machines only the ratios within one run mean something.
 import { runOnNode } from "../compat/runner/other-node.ts";

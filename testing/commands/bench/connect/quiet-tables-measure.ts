@@ -5,7 +5,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { RestCatalog } from "@blumfeld/catalog/client";
 import { sinkOptions } from "@blumfeld/cli/lake/add.ts";
 import { databaseConnectors } from "@blumfeld/cli/lake/database-connectors.ts";
-import { Admin, Consumer } from "@blumfeld/client";
+import { Consumer } from "@blumfeld/client";
 import { plainFetch } from "@blumfeld/host/http";
 import { headOf, totalsOf } from "@blumfeld/iceberg/format";
 import { startWorker } from "../../compat/connect/workers.ts";
@@ -21,13 +21,14 @@ const waitMsMax = 900_000;
 
 /** The REST API hides the fields that are in the record's header. */
 async function lastOffsetBytes(bootstrapServers: string, topic: string): Promise<number> {
-  await using admin = new Admin({ bootstrapServers });
-  const [end] = await admin.listOffsets([{ topic, partition: 0, spec: "latest" }]);
   await using consumer = new Consumer({ bootstrapServers });
-  await consumer.assign([{ topic, partition: 0, startAt: Math.max(0, Number(end!.offset) - 1) }]);
-  for await (const message of consumer.messages())
-    return message.valueText()!.length + (message.header("blumfeld.offset")?.length ?? 0);
-  throw new Error(`${topic} has no offset`);
+  // The topic may end with a transaction's marker, so its last record is found only by reading all.
+  await consumer.assign([{ topic, partition: 0, startAt: "beginning" }]);
+  let bytes: number | null = null;
+  for await (const message of consumer.messages({ until: "end" }))
+    bytes = (message.valueText()?.length ?? 0) + (message.header("blumfeld.offset")?.length ?? 0);
+  if (bytes === null) throw new Error(`${topic} has no offset`);
+  return bytes;
 }
 
 export class QuietTablesMeasure implements ConnectMeasure {

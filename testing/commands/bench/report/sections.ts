@@ -101,8 +101,8 @@ several cores. The benchmark does not suit such a machine, because it sizes each
     peer: kafka,
     text: `Three brokers share ext4 on an emulated disk that transfers 50 MB/s and may have 128 MiB of dirty pages. Another writer
 keeps it saturated, while producers send 5 MB/s with \`acks=all\`. A round fails unless the disk ran within 5 % of its
-speed. The p99 varies widely between rounds, and the JVMs may still be compiling after their warm-up of a minute.
-The benchmark needs root, Linux 6.2, FUSE and loop devices.`,
+speed. The times of acknowledgements vary so widely that either product can be ahead in a run. The JVMs may still be
+compiling after their warm-up of a minute. The benchmark needs root, Linux 6.2, FUSE and loop devices.`,
     labelOf: byFigure({
       "ack p50": "median time to an acknowledgement",
       "ack p99": "– p99",
@@ -168,8 +168,7 @@ may grow to 1 GB, or to 2 GB for queries that keep all bids. Blumfeld also
     text: `Each process has default settings and a heap of 256 MB, and each workload checks its result. The SQL jobs keep all rows
 in their state until the input ends. The third figure shows how the CPU time for a row has grown from a tenth of the
 rows, which for most queries still fit into memory. A pause is a time in which the process responds to nothing. Larger
-sizes were not tested. Much of the SQL jobs' CPU time here is Node 24's garbage collection, which
-[another option avoids](sql.md#state-in-memory).
+sizes were not tested.
 
 One job uses one machine's disk, and a takeover reads its whole state. [Move a job to Flink](../sql/flink-cluster.md) if its
 state outgrows that disk, if its takeover would take longer than you can wait, or if its input arrives faster than
@@ -199,7 +198,7 @@ except for the backup's interval and retention.`,
     measures: /^ksql$/,
     text: `A [ksqlDB server](../sql/ksql/README.md) on its own core looks up keys in a table of 61,500 rows, over up to 32 HTTP/1.1
 connections or one HTTP/2 connection, without TLS or a login. The table does not change meanwhile. A server that has
-just started cannot hold this rate for its first seconds.`,
+just started cannot hold this rate for its first seconds. The p99 over HTTP/2 varies widely between runs.`,
     labelOf: allFigures,
   },
   {
@@ -207,7 +206,8 @@ just started cannot hold this rate for its first seconds.`,
     names: /^cdc-postgresql$/,
     peer: { title: "Debezium 3.5", against: "debezium" },
     text: `Blumfeld's worker, and Debezium on Apache Kafka's worker, get the same configuration. Each reads a snapshot of 200,000
-rows of PostgreSQL as JSON, and then as many changes from its log. The delay with default settings is
+rows of PostgreSQL as JSON, and then as many changes from its log. With that configuration, Blumfeld writes exactly once,
+in transactions, and Debezium at least once. The delay with default settings is
 [in the pipeline's table](#from-a-database-to-a-sum).`,
     labelOf: ({ figure }) => (figure.endsWith("p99") ? undefined : figure.replace(/^.*?: /, "")),
   },
