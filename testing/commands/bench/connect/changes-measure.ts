@@ -218,7 +218,7 @@ export async function recordRate(
   await consumer.assign([{ topic, partition: 0, startAt: 0 }]);
   let readCount = 0;
   let firstMs = 0;
-  for await (const { timestamp } of consumer.messages()) {
+  for await (const { timestamp } of consumer.messages({ signal: AbortSignal.timeout(waitMsMax) })) {
     if (readCount === from) firstMs = timestamp;
     readCount++;
     if (readCount === end) return count / Math.max((timestamp - firstMs) / 1000, 0.001);

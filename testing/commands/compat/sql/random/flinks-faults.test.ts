@@ -29,6 +29,14 @@ test.each<[string, readonly [string, string], Pair, Pair]>([
   ["(ARRAY[-3, 0])[x]", ["INT", "INT"], [3, -1], [2, -1]],
   ["ARRAY_SLICE(ARRAY[1, 2, 2], x, 0)[1]", ["INT", "INT"], [2, -1], [1, -1]],
   ["ARRAY_SLICE(ARRAY[1, 2, 2], 1, x)[2]", ["INT", "INT"], [null, -1], [2, -1]],
+  ["ARRAY_SLICE(ARRAY[1, 2], x, 0)[1]", ["INT", "INT"], [2, -1], [2, 2]],
+  ["ARRAY_SLICE(ARRAY[1, 2], 1, x)[2]", ["INT", "INT"], [null, -1], [null, 77]],
+  [
+    "JSON_ARRAY(LN(x), 1.5)",
+    ["INT", "STRING NOT NULL"],
+    [3, "[1.0986122886681098,1.5]"],
+    [3, "[1.0986122886681098,1.50]"],
+  ],
   ["CEIL(TO_DATE(x, 'yyyy-MM') TO WEEK)", ["STRING", "DATE"], ["a,b", "2337-05-28"], ["2020-01", "2337-05-28"]],
   ["JSON_ARRAY(LN(x))", ["INT", "STRING NOT NULL"], [3, "[1.0986122886681098]"], [3, "[1.0986122886691098]"]],
   ["CARDINALITY(MAP['a', 1, x, 2])", ["STRING", "INT NOT NULL"], ["a", 2], ["b", 1]],
@@ -56,15 +64,22 @@ test("the years after 9999 and before 0 may be printed otherwise in one column, 
   expect([countWith("2020-01-01"), countWith("2021-01-01")]).toEqual([0, 1]);
 });
 
-test("COALESCE may be a FLOAT in Flink only if its first argument is a DECIMAL", () => {
+test("COALESCE may be a FLOAT in Flink only if it has a DECIMAL and then a FLOAT", () => {
   const columns = [
     ["n", "DECIMAL(38, 18)"],
     ["d", "DOUBLE"],
     ["f", "FLOAT"],
   ] as const;
-  const results = ["COALESCE(n, f)", "COALESCE(d, f)"].map((expr) => ({ expr, type: "FLOAT", values: [] }));
+  const results = ["COALESCE(n, f)", "COALESCE(d, f)", "COALESCE(n, d)"].map((expr) => ({
+    expr,
+    type: "FLOAT",
+    values: [],
+  }));
   const differences = differencesIn({ id: "", columns, rows: [], results }, isAllowed);
-  expect(differences).toEqual(["COALESCE(d, f): has the type DOUBLE, not FLOAT"]);
+  expect(differences).toEqual([
+    "COALESCE(d, f): has the type DOUBLE, not FLOAT",
+    "COALESCE(n, d): has the type DOUBLE, not FLOAT",
+  ]);
 });
 
 test("only a variance of -1 stands for null", () => {

@@ -39,8 +39,8 @@ const described: readonly RegExp[] = [
   /^(?!NULLIF).+NULLIF\(.*: fails in the stage plan, not validate: NULLIF compares a string with a number/,
   // Both refuse a CASE of a number and a time. Flink notices it earlier if another call is around the CASE.
   /^(?!CASE).+CASE WHEN.*: fails in the stage plan, not validate: \w+ cannot be converted to (DATE|TIMESTAMP)/,
-  // If a DECIMAL, such as the columns m and n, comes before a FLOAT in COALESCE, Flink rounds it to a FLOAT.
-  /COALESCE\([mn], .*: has the type (.*)DOUBLE(.*), not \1FLOAT\2$/,
+  // If a DECIMAL, such as the columns m and n, comes before a FLOAT, such as f, in COALESCE, Flink rounds it to a FLOAT.
+  /COALESCE\([mn], .*(?:\bf\b|AS FLOAT).*: has the type (.*)DOUBLE(.*), not \1FLOAT\2$/,
   // Both refuse a field that ROW(…) does not have. Within POSITION, Flink's parser already does so.
   /POSITION\(\(ROW\(.*: fails in the stage validate, not parse: no column is named \w+; there are EXPR\$0/,
   // Both refuse an index after a number. Blumfeld's parser does so, and Flink when it checks the types.
@@ -160,9 +160,26 @@ const isWrittenArray = ({ args, name }: Step): boolean =>
 /** The last digit of these functions' results differs between Java and JavaScript. */
 const approximateFunction = /^(LN|LOG\d*|EXP|POWER|A?(SIN|COS|TAN)[H2]?|COT)$/;
 
-function withoutLastDigits(text: string): string {
-  return text.replace(/\d+\.\d+/g, (number) => Number(number).toPrecision(15));
+/** Whether two texts are equal, except that Flink's has a neighbouring number in place of `value`. */
+function differsInLastDigit(ours: string, flinks: string, value: number): boolean {
+  const number = /(-?\d+\.\d+(?:E[+-]?\d+)?)/;
+  const ownParts = ours.split(number);
+  const flinksParts = flinks.split(number);
+  const isNeighbour = (other: number): boolean => other !== value && Math.abs(other - value) <= 2e-15 * Math.abs(value);
+  return (
+    ownParts.length === flinksParts.length &&
+    ownParts.every(
+      (part, at) => part === flinksParts[at] || (Number(part) === value && isNeighbour(Number(flinksParts[at]))),
+    )
+  );
 }
+
+/** Whether Flink's value can come from the -1 that it has for a missing number. */
+const mayBeFiller = (step: Step, { flinks, steps }: DifferingRow): boolean =>
+  step !== steps[0] || !isNumeric(step.type) || Number(flinks) === -1;
+
+const roundsNullDate = ({ args: [date], name }: Step): boolean =>
+  (name === "FLOOR" || name === "CEIL") && isDated(date!.type) && date!.value === null;
 
 /** Calls for which Flink's value is wrong. A row may differ only if one of its calls is such a call, with such arguments. */
 const wrongCalls: readonly ((step: Step, row: DifferingRow) => boolean)[] = [
@@ -184,19 +201,24 @@ const wrongCalls: readonly ((step: Step, row: DifferingRow) => boolean)[] = [
     step.args.length === 2 &&
     makesNull(step) &&
     (!isDated(type) ||
-      steps.some((each) => movesNull(each) || ["GREATEST", "LEAST", "FLOOR", "CEIL"].includes(each.name)) ||
+      steps.some((each) => movesNull(each) || roundsNullDate(each) || ["GREATEST", "LEAST"].includes(each.name)) ||
       /^(\+170\d{4}|54[67]\d)-/.test(String(flinks))),
   // For a key that is missing in a map that was made with MAP[…], Flink gives -1 instead of NULL.
   ({ args: [map, key], name }) =>
     name === "ITEM" && map!.name === "MAP" && isKnown(map!) && !(map!.value as MapValue).keys.includes(key!.value!),
   // Past the end of the keys or values of such a map, or of such an array, Flink gives an empty text or -1 instead of NULL.
-  (step) =>
+  (step, row) =>
     step.name === "ITEM" &&
     makesNull(step) &&
+    mayBeFiller(step, row) &&
     isWrittenArray(step.args[0]!) &&
     Number(step.args[1]!.value) > (step.args[0]!.value as readonly Value[]).length,
   // Flink does so too if the whole slice is NULL.
-  ({ args: [array], name }) => name === "ITEM" && array!.name === "ARRAY_SLICE" && array!.value === null,
+  (step, row) =>
+    step.name === "ITEM" &&
+    step.args[0]!.name === "ARRAY_SLICE" &&
+    step.args[0]!.value === null &&
+    mayBeFiller(step, row),
   // A number that is too large for a DECIMAL becomes NULL. If the number is NOT NULL, Flink does not expect that, and goes on with -1.
   (step) => step.name === "CAST" && step.type.kind === "DECIMAL" && !step.type.nullable && makesNull(step),
   // If keys of MAP[…] turn out to be equal only when the query runs, Flink's map has the key twice.
@@ -214,11 +236,11 @@ const wrongCalls: readonly ((step: Step, row: DifferingRow) => boolean)[] = [
   ({ args: [array, searched], name, value }) =>
     name === "ARRAY_CONTAINS" && value === false && isCutToElement(array!, searched!),
   // The comparison of numbers allows for their last digit, but such a number may also be part of a text.
-  ({ name }, { flinks, steps: [result] }) =>
+  ({ name, value }, { flinks, steps: [result] }) =>
     approximateFunction.test(name) &&
     typeof flinks === "string" &&
     typeof result!.value === "string" &&
-    withoutLastDigits(flinks) === withoutLastDigits(result!.value),
+    differsInLastDigit(result!.value, flinks, value as number),
   // PRINTF writes the address of a Java object.
   ({ args, name }) =>
     name === "PRINTF" && args.some((arg) => isKnown(arg) && (isConstructed(arg.type) || isBinary(arg.type))),
