@@ -55,6 +55,12 @@ test.each([
   expect(counts).toEqual(wanted.map((count, id) => [id, String(count)]));
 });
 
+test("a RANGE whose distance is NaN is refused", () => {
+  const query = "SELECT COUNT(*) OVER (ORDER BY a RANGE CAST('NaN' AS DOUBLE) PRECEDING) FROM t";
+  const run = () => finalRows(query, { t: ["(a DOUBLE) WITH ('connector' = 'rows')"] }, "batch");
+  expect(run).toThrow("the distance of RANGE cannot be NaN");
+});
+
 test.each([
   "ROWS BETWEEN UNBOUNDED PRECEDING AND UNBOUNDED FOLLOWING",
   "ROWS BETWEEN CURRENT ROW AND UNBOUNDED FOLLOWING",

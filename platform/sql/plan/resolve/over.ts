@@ -130,6 +130,7 @@ const hasDistances = (type: SqlType): boolean => isNumeric(type) || isDateTime(t
 function distanceOf(node: ExpressionNode, orderType: SqlType | undefined, context: PlanContext): string {
   const { type, value } = constantOf(node, context);
   if (value === null) throw new SqlError("validate", "the distance of RANGE cannot be NULL", node.at);
+  if (Number.isNaN(value)) throw new SqlError("validate", "the distance of RANGE cannot be NaN", node.at);
   if (orderType !== undefined && !hasDistances(orderType)) {
     const problem = `RANGE with a distance needs a number or a time in ORDER BY, not ${typeText(orNull(orderType))}`;
     throw new SqlError("validate", `${problem}; use ROWS, or CAST the column`, node.at);
