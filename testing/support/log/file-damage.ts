@@ -190,10 +190,11 @@ async function findingOf(
   recheck: boolean,
   /** Every batch of the damaged segment that ends before this position must still be there. */
   intactTo: number,
-  isFlip = false,
+  /** Whether the start may keep the damage as a known range, instead of truncating the log there. */
+  mayHaveHoles = false,
 ): Promise<string | null> {
   const log = await openDamaged(subject, path, bytes, recheck);
-  const { batches, damage } = served(log, isFlip && path.endsWith(".log"));
+  const { batches, damage } = served(log, mayHaveHoles && path.endsWith(".log"));
   const isLog = path.endsWith(".log");
   if (damage !== null && (recheck || !isLog)) return `serves a damaged batch: ${damage}`;
   const { byBase: wanted } = subject;
@@ -257,11 +258,25 @@ export async function staleSectors(subject: DamageSubject, stride: number, shift
         if (how === "zeros") damaged.fill(0, at, Math.min(at + 512, bytes.length));
         else bytes.copy(damaged, at, Math.max(at - 512, 0), at);
         const recheck = path.endsWith(".log") || found.cases % 2 === 0;
-        await found.note(`${path} sector ${at / 512} ${how}`, findingOf(subject, path, damaged, recheck, at));
+        const mayHaveHoles = how === "old" && sparesBatch(subject, path, damaged, at);
+        const finding = findingOf(subject, path, damaged, recheck, at, mayHaveHoles);
+        await found.note(`${path} sector ${at / 512} ${how}`, finding);
       }
     }
   }
   return found;
+}
+
+/**
+ * Whether a batch that reaches into the sector at `at` is unchanged by chance. The damage then covers no whole sector,
+ * so a start cannot tell it from decay.
+ */
+function sparesBatch({ batches }: DamageSubject, path: string, damaged: Buffer, at: number): boolean {
+  return batches.some(({ bytes, position, segment }) => {
+    const end = position + bytes.length;
+    const isInSector = path.endsWith(`${String(segment).padStart(20, "0")}.log`) && position < at + 512 && end > at;
+    return isInSector && bytes.equals(damaged.subarray(position, end));
+  });
 }
 
 /**
