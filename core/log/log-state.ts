@@ -480,6 +480,11 @@ export class LogState {
     this.snapshotFloor = this.logStartOffset;
   }
 
+  /** The active segment does not tell this, because it has no file until its roll is written. */
+  get hasSegmentOnDisk(): boolean {
+    return this.segments.some((segment) => segment.isOnDisk);
+  }
+
   /** Writes the leader-epoch file if its entries have changed. */
   writeEpochs(): void {
     if (this.epochsFile?.overtake() === true) this.forgetSavedEpochs();
@@ -488,7 +493,7 @@ export class LogState {
     const { disk } = this.environment;
     // As long as the log has no records, nothing depends on the leader-epoch file, so it needs no sync: ten thousand idle partitions would otherwise wait for
     // the device ten thousand times.
-    if (this.active.isOnDisk) {
+    if (this.hasSegmentOnDisk) {
       disk.writeFileAtomic(this.epochsPath, encodeLeaderEpochs(entries));
       // `writeFileAtomic` has already synced the folder, so it needs no further sync.
       this.isFolderDirty = false;
@@ -505,7 +510,7 @@ export class LogState {
   async writeEpochsAsync(): Promise<void> {
     const entries = this.unsavedEpochs();
     if (entries === null) return;
-    if (!this.active.isOnDisk) return this.writeEpochs();
+    if (!this.hasSegmentOnDisk) return this.writeEpochs();
     const { epochsPath, reshapeCount } = this;
     const { disk, random } = this.environment;
     // Before the write has ended, this log may be deleted and another one created at the same path.

@@ -93,7 +93,7 @@ export class LogFlush {
       this.writeLastFiles();
       for (const segment of state.segments) await segment.indexes.syncAborted();
       await state.writeEpochsAsync();
-      if (state.isFolderDirty && state.segments.some((segment) => segment.isOnDisk)) {
+      if (state.isFolderDirty && state.hasSegmentOnDisk) {
         await state.environment.disk.syncDirectoryAsync(state.folder);
         state.isFolderDirty = false;
       }
@@ -132,7 +132,7 @@ export class LogFlush {
     const { state } = this;
     const { disk } = state.environment;
     if (target > state.recoveryPoint) await state.writeEpochsAsync();
-    if (isClosed() || !state.segments.some((segment) => segment.isOnDisk)) return;
+    if (isClosed() || !state.hasSegmentOnDisk) return;
     if (state.isFolderNew) {
       await disk.syncDirectoryAsync(state.directory);
       state.isFolderNew = false;
@@ -152,11 +152,11 @@ export class LogFlush {
   private finish(target: Offset): void {
     const { state } = this;
     if (target > state.recoveryPoint) state.writeEpochs();
-    if (state.isFolderNew && state.segments.some((segment) => segment.isOnDisk)) {
+    if (state.isFolderNew && state.hasSegmentOnDisk) {
       state.environment.disk.syncDirectory(state.directory);
       state.isFolderNew = false;
     }
-    if (state.isFolderDirty && state.segments.some((segment) => segment.isOnDisk)) {
+    if (state.isFolderDirty && state.hasSegmentOnDisk) {
       state.environment.disk.syncDirectory(state.folder);
       state.isFolderDirty = false;
     }

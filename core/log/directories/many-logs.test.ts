@@ -94,6 +94,21 @@ describe("very many logs", () => {
     }
   });
 
+  test.each(["writeEpochs", "writeEpochsAsync"] as const)(
+    "%s syncs the epochs of a log with records, although a roll has not made its new segment yet",
+    async (write) => {
+      const disk = new FaultyDisk({ seed: 7 });
+      const log = logsOf(await open(disk), 1)[0]!;
+      log.append(plainBatch(2), { ...asClient(world), leaderEpoch: 4 });
+      log.writePending();
+      log.roll();
+      expect(log.forCleaner.active.isOnDisk).toBe(false);
+      await log.forCleaner[write]();
+      disk.crash({ writes: "all" });
+      expect(disk.readFile("/one/t-0/leader-epoch-checkpoint").toString()).toBe("0\n1\n4 0\n");
+    },
+  );
+
   test("a clean stop that loses power at once loses no record, whatever was not synced", async () => {
     const disk = new FaultyDisk({ seed: 6 });
     const manager = await open(disk);
