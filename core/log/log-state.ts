@@ -480,7 +480,7 @@ export class LogState {
     this.snapshotFloor = this.logStartOffset;
   }
 
-  /** The active segment does not tell this, because it has no file until its roll is written. */
+  /** Whether any segment has a file. During a roll, the older segments have one, but the active segment has none yet. */
   get hasSegmentOnDisk(): boolean {
     return this.segments.some((segment) => segment.isOnDisk);
   }
