@@ -70,6 +70,8 @@ export class LogState {
   topicId: Uuid | null = null;
   /** The leader epochs that the file on disk has; null if that is unknown. */
   savedEpochs: readonly LeaderEpochEntry[] | null = [];
+  /** Whether the leader-epoch file was written without a sync. It is written again once the log has records. */
+  private areEpochsUnsynced = false;
   /** Null until the leader-epoch file is first written on the thread pool. */
   private epochsFile: ReplacedFile | null = null;
   /** Offsets of the producer snapshots on disk, ascending. */
@@ -501,6 +503,7 @@ export class LogState {
       writePlainFile(disk, this.epochsPath, encodeLeaderEpochs(entries));
     }
     this.noteSavedEpochs(entries);
+    this.areEpochsUnsynced = !this.hasSegmentOnDisk;
   }
 
   /**
@@ -522,11 +525,13 @@ export class LogState {
     }
     this.noteFolderChange();
     this.noteSavedEpochs(entries);
+    this.areEpochsUnsynced = false;
   }
 
   /** The leader epochs to write to the leader-epoch file; null if the file already has them. */
   private unsavedEpochs(): readonly LeaderEpochEntry[] | null {
     const { epochs, savedEpochs: saved } = this;
+    if (this.areEpochsUnsynced && this.hasSegmentOnDisk) return epochs.entries;
     if (!epochs.isDirty) return null;
     if (saved === null || !isSame(epochs.entries, saved)) return epochs.entries;
     epochs.isDirty = false;

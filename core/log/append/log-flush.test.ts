@@ -54,6 +54,25 @@ test("flushAsync syncs no folder on the event loop", async () => {
   expect(all.mock.calls).toEqual(onThreadPool.mock.calls);
 });
 
+test.each(["flush", "flushAsync"] as const)(
+  "%s syncs the epochs that were written before the first record",
+  async (flush) => {
+    const disk = new FaultyDisk({ seed: 4 });
+    const log = await openLog(disk);
+    log.assignLeaderEpoch(4, log.logEndOffset);
+    log.writeEpochs();
+    log.append(plainBatch(2), { ...asClient(world), leaderEpoch: 4 });
+    log.writePending();
+    await log[flush]();
+    // One sync is enough, however many flushes follow.
+    const writes = vi.spyOn(disk, "writeFileAtomic");
+    log.writeEpochs();
+    expect(writes).not.toHaveBeenCalled();
+    disk.crash({ writes: "all" });
+    expect(disk.readFile("/one/t-0/leader-epoch-checkpoint").toString()).toBe("0\n1\n4 0\n");
+  },
+);
+
 test("a log without records does not wait for the device", async () => {
   const disk = new FaultyDisk({ seed: 3 });
   const log = await openLog(disk);
