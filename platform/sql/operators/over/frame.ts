@@ -20,8 +20,8 @@ export interface FrameOptions {
   readonly frame: Frame;
   readonly order: RowOrder;
   /**
-   * For RANGE with a distance: returns the row's value of ORDER BY as a number, or null for NULL. For DESC the number is negated, so that it always rises from
-   * row to row. The rows with NULL are all first or all last.
+   * For RANGE with a distance: returns the row's value of ORDER BY as a number, or null for NULL and NaN, which have no distance to anything. For DESC the number
+   * is negated, so that it always rises from row to row. The rows without a number come before or after all others.
    */
   readonly rangeOf: RowFunction<number | bigint | null> | null;
 }
@@ -46,18 +46,18 @@ export function frameAt(place: RowPlace, options: FrameOptions): [number, number
 function rangeStart({ at, firstEqual, rows }: RowPlace, distance: number | bigint, options: FrameOptions): number {
   if (distance === Number.NEGATIVE_INFINITY) return 0;
   const limit = distance === 0 ? null : limitOf(rows, at, distance, options);
-  return limit === null ? firstEqual : firstPlace(rows, options, (value) => value >= limit);
+  return limit === null ? firstEqual : firstPlace(rows, at, options, (value) => value >= limit);
 }
 
 function rangeEnd({ afterEqual, at, rows }: RowPlace, distance: number | bigint, options: FrameOptions): number {
   if (distance === Number.POSITIVE_INFINITY) return rows.length - 1;
   const limit = distance === 0 ? null : limitOf(rows, at, distance, options);
-  return (limit === null ? afterEqual : firstPlace(rows, options, (value) => value > limit)) - 1;
+  return (limit === null ? afterEqual : firstPlace(rows, at, options, (value) => value > limit)) - 1;
 }
 
 /**
- * Returns the value of ORDER BY at which the frame of a RANGE begins or ends. Null if the current row has NULL there: this end of the frame is then at the
- * first or last row that has NULL too.
+ * Returns the value of ORDER BY at which the frame of a RANGE begins or ends. Null if the current row has NULL or NaN there: this end of the frame is then
+ * at the first or last row that has the same.
  */
 function limitOf(
   rows: RowList,
@@ -74,15 +74,20 @@ const isWhole = (value: number | bigint): boolean => typeof value === "bigint" |
 
 /**
  * Calls `isInside` with the rows' values of ORDER BY. Returns the index of the first row for which it returns true. It must then return true for all later rows
- * too.
+ * too. The row `at` has a number, so it tells on which side of all numbers a row without one lies.
  */
-function firstPlace(rows: RowList, { rangeOf }: FrameOptions, isInside: (value: number | bigint) => boolean): number {
-  const ofNull = rangeOf!(rows.at(0)!) === null ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY;
+function firstPlace(
+  rows: RowList,
+  at: number,
+  { rangeOf }: FrameOptions,
+  isInside: (value: number | bigint) => boolean,
+): number {
   let from = 0;
   let to = rows.length;
   while (from < to) {
     const middle = (from + to) >> 1;
-    if (isInside(rangeOf!(rows.at(middle)!) ?? ofNull)) to = middle;
+    const value = rangeOf!(rows.at(middle)!);
+    if (value === null ? middle > at : isInside(value)) to = middle;
     else from = middle + 1;
   }
   return from;

@@ -273,6 +273,7 @@ function rangeOf({ frame, orderBy }: OverNode): ((row: Row) => number | bigint |
   const { index, isDescending } = order;
   return (row) => {
     const value = row[index] as Whole | null;
-    return value === null || !isDescending ? value : -value;
+    if (value === null || Number.isNaN(value)) return null;
+    return isDescending ? -value : value;
   };
 }
