@@ -6,6 +6,25 @@ import { finalRows } from "./test-support/final-rows.ts";
 import type { InputItem } from "./test-support/golden-case.ts";
 import { TestSession } from "./test-support/test-session.ts";
 
+test.each([
+  ["SUM", "NaN", [6, 7]],
+  ["SUM", "Infinity", [6, 7]],
+  ["SUM", 1e20, [6, 7]],
+  ["SUM", 1e300, [6, 7]],
+  ["AVG", "-Infinity", [3, 3.5]],
+  ["AVG", -1e20, [3, 3.5]],
+  ["VAR_POP", "NaN", [4, 2.25]],
+  ["VAR_POP", 1e20, [4, 2.25]],
+])("in batch mode, %s forgets the value %s when it leaves the frame", (name, first, wanted) => {
+  const rows: InputItem[] = [first, 1, 5, 2].map((a, id) => ["+I", id, a]);
+  const results = finalRows(
+    `SELECT id, ${name}(a) OVER (ORDER BY id ROWS 1 PRECEDING) FROM t`,
+    { t: ["(id INT, a DOUBLE) WITH ('connector' = 'rows')", ...rows] },
+    "batch",
+  );
+  expect((results as unknown[]).slice(2)).toEqual(wanted.map((result, at) => [at + 2, result]));
+});
+
 describe("ranks in the order of a column that is no time attribute", () => {
   const rows: InputItem[] = [3, 1, 2, 1, 3].map((a, id) => ["+I", id, a]);
   const ranks = (name: string, mode: "streaming" | "batch"): unknown =>
@@ -36,6 +55,20 @@ test.each(["a", "a DESC", "a NULLS LAST", "a DESC NULLS FIRST"])(
       "batch",
     );
     expect(counts).toEqual([3, 1, 3, 3].map((count, id) => [id, String(count)]));
+  },
+);
+
+test.each(["a", "a DESC", "a NULLS LAST", "a DESC NULLS FIRST"])(
+  "with ORDER BY %s, NULL, NaN and each infinity are within a RANGE only of their equals",
+  (order) => {
+    const values = [0, "NaN", 1, null, 5, "Infinity", "NaN", "-Infinity"];
+    const rows: InputItem[] = values.map((a, id) => ["+I", id, a]);
+    const counts = finalRows(
+      `SELECT id, COUNT(*) OVER (ORDER BY ${order} RANGE BETWEEN 1 PRECEDING AND 1 FOLLOWING) FROM t`,
+      { t: ["(id INT, a DOUBLE) WITH ('connector' = 'rows')", ...rows] },
+      "batch",
+    );
+    expect(counts).toEqual([2, 2, 2, 1, 1, 1, 2, 1].map((count, id) => [id, String(count)]));
   },
 );
 

@@ -57,6 +57,12 @@ function counted({ args, at }: AggregateArguments): TypedAggregate {
   return { args, type: notNull(bigintType), make: () => fn };
 }
 
+/** Subtracting NaN or an infinity cannot restore a sum. As in Flink, the sum stays NaN until its group has no values. */
+export function countIfNotFinite(retracted: number, changed?: CountChanged): void {
+  if (Number.isFinite(retracted)) return;
+  changed?.("an aggregate stays NaN after a NaN or an infinity was retracted; filter such values out", `${retracted}`);
+}
+
 /** How a sum of numbers of one type is kept: the type of the sum, and how a number is added to it or subtracted from it. */
 interface Adder {
   readonly type: SqlType;
@@ -89,7 +95,10 @@ function sumAdder(type: SqlType, changed?: CountChanged): Adder {
     return {
       type: orNull(type),
       add: (sum, value) => round((sum as number) + (value as number)),
-      subtract: (sum, value) => round((sum as number) - (value as number)),
+      subtract(sum, value) {
+        countIfNotFinite(value as number, changed);
+        return round((sum as number) - (value as number));
+      },
     };
   }
   const wrapped = integerFitter("a sum", type, changed);
@@ -105,7 +114,7 @@ function sumAdder(type: SqlType, changed?: CountChanged): Adder {
  * the count is not 0.
  */
 function summed(name: string, adder: Adder, result: (sum: Value, count: number) => Value): AggregateFunction {
-  return inPlace({
+  const fn = inPlace({
     name,
     accumulatorType: fields(adder.type, notNull(bigintType)),
     create: () => [0, 0],
@@ -128,6 +137,7 @@ function summed(name: string, adder: Adder, result: (sum: Value, count: number) 
     },
     result: ([sum, count]: Parts) => (count === 0 ? null : result(sum!, count as number)),
   });
+  return { ...fn, isRounded: isApproximate(adder.type) };
 }
 
 function totalled(call: AggregateArguments): TypedAggregate {
@@ -141,9 +151,9 @@ function averaged(call: AggregateArguments): TypedAggregate {
   const { type } = onlyNumber(call);
   if (isApproximate(type)) {
     const round = type.kind === "FLOAT" ? Math.fround : (value: number): number => value;
-    const adder = sumAdder(doubleType);
-    const fn = summed("AVG", adder, (sum, count) => round((sum as number) / count));
-    return { args: call.args, type: orNull(type), make: () => fn };
+    const make: TypedAggregate["make"] = (_, changed) =>
+      summed("AVG", sumAdder(doubleType, changed), (sum, count) => round((sum as number) / count));
+    return { args: call.args, type: orNull(type), make };
   }
   if (type.kind === "DECIMAL") {
     const shape = averageShape(type);

@@ -1,9 +1,10 @@
 // The aggregate functions for variances and standard deviations. They are computed in DOUBLE, updated with each row, and converted to the type of the argument.
+import type { AggregateFunction, CountChanged } from "../../expressions/typed.ts";
 import { averageShape, bigintType, doubleType, notNull, orNull, rowType, type SqlType } from "../../types/index.ts";
 import type { Value } from "../../values/value.ts";
 import { numberCaster } from "../cast/numbers.ts";
 import { type AggregateArguments, type AggregateDefinition, inPlace, type TypedAggregate } from "./definition.ts";
-import { onlyNumber } from "./numbers.ts";
+import { countIfNotFinite, onlyNumber } from "./numbers.ts";
 
 const accumulatorType = rowType([
   { name: "count", type: notNull(bigintType) },
@@ -17,13 +18,25 @@ interface Spread {
   readonly isRoot: boolean;
 }
 
-function spread(call: AggregateArguments, { isRoot, isSample }: Spread): TypedAggregate {
+const resultTypeOf = (type: SqlType): SqlType =>
+  type.kind === "DECIMAL" ? { kind: "DECIMAL", ...averageShape(type), nullable: true } : type;
+
+function spread(call: AggregateArguments, kind: Spread): TypedAggregate {
   const { type } = onlyNumber(call);
-  const result: SqlType = type.kind === "DECIMAL" ? { kind: "DECIMAL", ...averageShape(type), nullable: true } : type;
+  const make: TypedAggregate["make"] = (_, changed) => spreadFunction(call.name, type, kind, changed);
+  return { args: call.args, type: orNull(resultTypeOf(type)), make };
+}
+
+function spreadFunction(
+  name: string,
+  type: SqlType,
+  { isRoot, isSample }: Spread,
+  changed?: CountChanged,
+): AggregateFunction {
   const numberOf = numberCaster(type, doubleType)!;
-  const resultOf = numberCaster(doubleType, result)!;
+  const resultOf = numberCaster(doubleType, resultTypeOf(type))!;
   const fn = inPlace({
-    name: call.name,
+    name,
     accumulatorType,
     create: () => [0, 0, 0],
     add(parts, [value]) {
@@ -40,6 +53,7 @@ function spread(call: AggregateArguments, { isRoot, isSample }: Spread): TypedAg
       if (value === null) return;
       const number = numberOf(value!) as number;
       const count = (parts[0] as number) - 1;
+      if (count > 0) countIfNotFinite(number, changed);
       const distance = number - (parts[1] as number);
       const mean = count === 0 ? 0 : (parts[1] as number) - distance / count;
       parts[0] = count;
@@ -64,7 +78,7 @@ function spread(call: AggregateArguments, { isRoot, isSample }: Spread): TypedAg
       return resultOf(isRoot ? Math.sqrt(variance) : variance) ?? null;
     },
   });
-  return { args: call.args, type: orNull(result), make: () => fn };
+  return { ...fn, isRounded: true };
 }
 
 const define = (names: readonly string[], about: string, kind: Spread): AggregateDefinition => ({
