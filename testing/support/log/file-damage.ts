@@ -258,7 +258,7 @@ export async function staleSectors(subject: DamageSubject, stride: number, shift
         if (how === "zeros") damaged.fill(0, at, Math.min(at + 512, bytes.length));
         else bytes.copy(damaged, at, Math.max(at - 512, 0), at);
         const recheck = path.endsWith(".log") || found.cases % 2 === 0;
-        const mayHaveHoles = how === "old" && sparesBatch(subject, path, damaged, at);
+        const mayHaveHoles = how === "old" && at > 0 && sparesBatch(subject, path, damaged, at);
         const finding = findingOf(subject, path, damaged, recheck, at, mayHaveHoles);
         await found.note(`${path} sector ${at / 512} ${how}`, finding);
       }

@@ -37,6 +37,8 @@ test.each<[string, readonly [string, string], Pair, Pair]>([
     [3, "[1.0986122886681098,1.5]"],
     [3, "[1.0986122886681098,1.50]"],
   ],
+  ["ARRAY_SLICE(ARRAY['a', 'b'], 1, x)[2]", ["INT", "CHAR(1)"], [null, ""], [null, "b"]],
+  ["JSON_ARRAY(-LN(x))", ["INT", "STRING NOT NULL"], [3, "[-1.0986122886681098]"], [3, "[-1.0986122886691098]"]],
   ["CEIL(TO_DATE(x, 'yyyy-MM') TO WEEK)", ["STRING", "DATE"], ["a,b", "2337-05-28"], ["2020-01", "2337-05-28"]],
   ["JSON_ARRAY(LN(x))", ["INT", "STRING NOT NULL"], [3, "[1.0986122886681098]"], [3, "[1.0986122886691098]"]],
   ["CARDINALITY(MAP['a', 1, x, 2])", ["STRING", "INT NOT NULL"], ["a", 2], ["b", 1]],

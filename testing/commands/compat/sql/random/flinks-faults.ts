@@ -45,6 +45,12 @@ const described: readonly RegExp[] = [
   /POSITION\(\(ROW\(.*: fails in the stage validate, not parse: no column is named \w+; there are EXPR\$0/,
   // Both refuse an index after a number. Blumfeld's parser does so, and Flink when it checks the types.
   /\d\[.*: fails in the stage parse, not validate: '\[' does not fit here/,
+  // Both refuse a JSON text that is no string. Flink notices it only when it plans the query.
+  /: fails in the stage validate, not plan: JSON_EXISTS cannot be called with (?!CHAR|VARCHAR|STRING)/,
+  // The query has two errors: its PATTERN cannot end, and a variable is missing from it. Flink reports the second.
+  /\(ours: the PATTERN ends with a greedy quantifier.*; Flink's: SqlValidatorException: Table '\w+' not found\)$/,
+  // Two strings on one line are an error, which Flink does not look for within a FILTER.
+  /FILTER \(WHERE [^()]*' '.* instead of \{"error":null.*\(ours: Two strings follow each other/,
 ];
 
 /** Crashes of Flink where Blumfeld has an answer: what the query or expression must contain, and Flink's message. */
@@ -160,23 +166,25 @@ const isWrittenArray = ({ args, name }: Step): boolean =>
 /** The last digit of these functions' results differs between Java and JavaScript. */
 const approximateFunction = /^(LN|LOG\d*|EXP|POWER|A?(SIN|COS|TAN)[H2]?|COT)$/;
 
-/** Whether two texts are equal, except that Flink's has a neighbouring number in place of `value`. */
-function differsInLastDigit(ours: string, flinks: string, value: number): boolean {
+/** Whether two texts are equal, except that Flink's has neighbouring numbers. */
+function differsInLastDigit(ours: string, flinks: string): boolean {
   const number = /(-?\d+\.\d+(?:E[+-]?\d+)?)/;
   const ownParts = ours.split(number);
   const flinksParts = flinks.split(number);
-  const isNeighbour = (other: number): boolean => other !== value && Math.abs(other - value) <= 2e-15 * Math.abs(value);
+  const isNeighbour = (own: number, other: number): boolean =>
+    other !== own && Math.abs(other - own) <= 2e-15 * Math.abs(own);
   return (
     ownParts.length === flinksParts.length &&
-    ownParts.every(
-      (part, at) => part === flinksParts[at] || (Number(part) === value && isNeighbour(Number(flinksParts[at]))),
-    )
+    ownParts.every((part, at) => part === flinksParts[at] || isNeighbour(Number(part), Number(flinksParts[at])))
   );
 }
 
-/** Whether Flink's value can come from the -1 that it has for a missing number. */
-const mayBeFiller = (step: Step, { flinks, steps }: DifferingRow): boolean =>
-  step !== steps[0] || !isNumeric(step.type) || Number(flinks) === -1;
+/** Whether Flink's value can come from the -1 that it has for a missing number, or the empty text for a missing text. */
+function mayBeFiller(step: Step, { flinks, steps }: DifferingRow): boolean {
+  if (step !== steps[0]) return true;
+  if (isCharacter(step.type)) return flinks === "";
+  return !isNumeric(step.type) || Number(flinks) === -1;
+}
 
 const roundsNullDate = ({ args: [date], name }: Step): boolean =>
   (name === "FLOOR" || name === "CEIL") && isDated(date!.type) && date!.value === null;
@@ -236,11 +244,11 @@ const wrongCalls: readonly ((step: Step, row: DifferingRow) => boolean)[] = [
   ({ args: [array, searched], name, value }) =>
     name === "ARRAY_CONTAINS" && value === false && isCutToElement(array!, searched!),
   // The comparison of numbers allows for their last digit, but such a number may also be part of a text.
-  ({ name, value }, { flinks, steps: [result] }) =>
+  ({ name }, { flinks, steps: [result] }) =>
     approximateFunction.test(name) &&
     typeof flinks === "string" &&
     typeof result!.value === "string" &&
-    differsInLastDigit(result!.value, flinks, value as number),
+    differsInLastDigit(result!.value, flinks),
   // PRINTF writes the address of a Java object.
   ({ args, name }) =>
     name === "PRINTF" && args.some((arg) => isKnown(arg) && (isConstructed(arg.type) || isBinary(arg.type))),
