@@ -25,6 +25,28 @@ test.each([
   expect((results as unknown[]).slice(2)).toEqual(wanted.map((result, at) => [at + 2, result]));
 });
 
+test.each(["INTERVAL '-1' DAY PRECEDING", "-INTERVAL '0.001' SECOND PRECEDING"])(
+  "in streaming mode, a frame that begins after the current row, at %s, is refused",
+  (start) => {
+    const query = `SELECT COUNT(*) OVER (ORDER BY ts RANGE BETWEEN ${start} AND CURRENT ROW) FROM t`;
+    const table = "(ts TIMESTAMP(3), WATERMARK FOR ts AS ts) WITH ('connector' = 'rows')";
+    expect(() => finalRows(query, { t: [table] })).toThrow("the current row and at least one before it");
+  },
+);
+
+test.each([
+  ["shrink a hundredfold with each row", [1e20, 1e18, 1e16, 1e14, 1e12, 1e10, 1e8, 1e6, 1e4, 100, 1, 5, 2]],
+  ["overflow together", [1.5e308, 1.5e308, 1, 5, 2]],
+])("in batch mode, a moving sum recovers from values that %s", (_, values) => {
+  const rows: InputItem[] = values.map((a, id) => ["+I", id, a]);
+  const results = finalRows(
+    "SELECT SUM(a) OVER (ORDER BY id ROWS 1 PRECEDING) FROM t",
+    { t: ["(id INT, a DOUBLE) WITH ('connector' = 'rows')", ...rows] },
+    "batch",
+  );
+  expect(results).toEqual(expect.arrayContaining([[6], [7]]));
+});
+
 describe("ranks in the order of a column that is no time attribute", () => {
   const rows: InputItem[] = [3, 1, 2, 1, 3].map((a, id) => ["+I", id, a]);
   const ranks = (name: string, mode: "streaming" | "batch"): unknown =>

@@ -128,3 +128,10 @@ test("the plan shows a searched value as earlier releases did, because their job
   expect(plan).toContain("ARRAY_POSITION(EXPR$0, CAST(EXPR$2 AS DECIMAL))");
   expect(plan).toContain("ITEM(EXPR$1, CAST(EXPR$2 AS DECIMAL))");
 });
+
+test("an interval as the distance of a RANGE over numbers gives a warning, and a number does not", async () => {
+  const warningsOf = async (distance: string): Promise<string[]> =>
+    (await compute(`COUNT(*) OVER (ORDER BY x RANGE ${distance} PRECEDING)`, "1")).warnings;
+  expect(await warningsOf("INTERVAL '1' SECOND")).toEqual([expect.stringContaining("counts as milliseconds")]);
+  expect(await warningsOf("1000")).toEqual([]);
+});

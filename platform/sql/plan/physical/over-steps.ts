@@ -82,7 +82,7 @@ function streamingOver(node: OverNode, input: PhysicalNode, { context }: Planner
   const frame = node.frame ?? wholeStart;
   const time = input.columns[order.index]!.time;
   const isByTime = time !== null && isInsertOnly(input.changes);
-  if (frame.to !== 0 || frame.from === 0)
+  if (frame.to !== 0 || frame.from >= 0)
     throw new SqlError("plan", "in streaming mode, OVER looks at the current row and at least one before it", at);
   if (order.isDescending) throw new SqlError("plan", "in streaming mode, OVER is ordered in ascending order only", at);
   if (isByTime && orderBy.length > 1)

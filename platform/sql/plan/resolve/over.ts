@@ -135,6 +135,10 @@ function distanceOf(node: ExpressionNode, orderType: SqlType | undefined, contex
     const problem = `RANGE with a distance needs a number or a time in ORDER BY, not ${typeText(orNull(orderType))}`;
     throw new SqlError("validate", `${problem}; use ROWS, or CAST the column`, node.at);
   }
+  if (isInterval(type) && orderType !== undefined && isNumeric(orderType)) {
+    const advice = "write the distance as a number in the unit of the column";
+    context.constants.changed?.(`the interval of a RANGE over numbers counts as milliseconds; ${advice}`, "");
+  }
   if (isInterval(type))
     return String(intervalMsOf(node, "the distance of RANGE", context) / (orderType?.kind === "DATE" ? dayMs : 1));
   if (isCharacter(type) && decimalParts(value as string) !== null) return value as string;
