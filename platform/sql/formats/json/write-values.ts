@@ -84,7 +84,10 @@ function mapWriter(write: WriteJson, { nullKey, nullKeys }: JsonWriteOptions): W
     for (const [index, key] of keys.entries()) {
       if (key === null && nullKeys === "DROP") continue;
       if (key === null && nullKeys === "FAIL")
-        throw new SqlError("run", "JSON has no null keys; the option 'map-null-key.mode' can be DROP or LITERAL");
+        throw new SqlError(
+          "run",
+          "JSON has no null keys; set the format's 'map-null-key.mode' to DROP or LITERAL, as in 'json.map-null-key.mode' = 'DROP'",
+        );
       members.push(`${utf8JsonString((key as string | null) ?? nullKey)}:${write(values[index]!)}`);
     }
     return `{${members.join(",")}}`;

@@ -145,10 +145,11 @@ export const operators: readonly FunctionDefinition[] = [
       throw misfit(call, ["MOD(number, number)"]);
     return calculated("%", call);
   }),
-  define("arithmetic", "NEGATE", "-number", "The number with the other sign.", negatedNumber),
-  define("arithmetic", "PLUS", "+number", "The number itself.", (call) => {
+  define("arithmetic", "NEGATE", "-number", "The number or interval with the other sign.", negatedNumber),
+  define("arithmetic", "PLUS", "+number", "The number or interval itself.", (call) => {
     const [value] = call.args;
-    if (!isNumeric(value!.type) && !isInterval(value!.type)) throw misfit(call, ["+number"]);
+    if (!isNumeric(value!.type) && !isInterval(value!.type))
+      throw misfit({ ...call, name: "+" }, ["+number", "+interval"]);
     return value!;
   }),
   define("conditions", "COALESCE", "COALESCE(value, …)", "The first value that is not null.", coalesced),

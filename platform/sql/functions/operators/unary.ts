@@ -22,7 +22,7 @@ const negation: ScalarFunction = {
 export function negatedNumber(call: Call): TypedExpression {
   const [value] = call.args;
   const { type } = value!;
-  if (!isNumeric(type) && !isInterval(type)) throw misfit(call, ["-number"]);
+  if (!isNumeric(type) && !isInterval(type)) throw misfit({ ...call, name: "-" }, ["-number", "-interval"]);
   // If the operand is a number in the script, the result is a constant too, and no function has to be called for each row.
   if (
     value!.kind === "literal" &&
