@@ -20,8 +20,8 @@ export interface FrameOptions {
   readonly frame: Frame;
   readonly order: RowOrder;
   /**
-   * For RANGE with a distance: returns the row's value of ORDER BY as a number, or null for NULL and NaN, which have no distance to anything. For DESC the number
-   * is negated, so that it always rises from row to row. The rows without a number come before or after all others.
+   * For RANGE with a distance: returns the row's value of ORDER BY as a number, or null for NULL and NaN, which have no distance to anything. For DESC the
+   * number is negated, so that it always rises from row to row. The rows without a number come before or after all others.
    */
   readonly rangeOf: RowFunction<number | bigint | null> | null;
 }
