@@ -150,6 +150,7 @@ export class LogLoader {
     const orphans = this.findFiles(names);
     state.savedEpochs = this.readEpochs(names);
     state.epochs = new LeaderEpochCache(state.savedEpochs ?? []);
+    state.areEpochsUnsynced = state.epochs.entries.length > 0 && !state.hasSegmentOnDisk;
     state.topicId = this.readTopicId(names);
     if (names.has(removalsFileName)) state.removals.load();
     state.epochsTrustedFrom = Number.POSITIVE_INFINITY;

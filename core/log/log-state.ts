@@ -70,8 +70,8 @@ export class LogState {
   topicId: Uuid | null = null;
   /** The leader epochs that the file on disk has; null if that is unknown. */
   savedEpochs: readonly LeaderEpochEntry[] | null = [];
-  /** Whether the leader-epoch file was written without a sync. It is written again once the log has records. */
-  private areEpochsUnsynced = false;
+  /** Whether the leader-epoch file may have been written without a sync. It is written again once the log has records. */
+  areEpochsUnsynced = false;
   /** Null until the leader-epoch file is first written on the thread pool. */
   private epochsFile: ReplacedFile | null = null;
   /** Offsets of the producer snapshots on disk, ascending. */

@@ -73,6 +73,20 @@ test.each(["flush", "flushAsync"] as const)(
   },
 );
 
+test("a flush syncs the epochs that an earlier process wrote before the first record", async () => {
+  const disk = new FaultyDisk({ seed: 5 });
+  const earlier = await openLog(disk);
+  earlier.assignLeaderEpoch(4, earlier.logEndOffset);
+  earlier.writeEpochs();
+  disk.crash();
+  const log = await openLog(disk);
+  log.append(plainBatch(2), { ...asClient(world), leaderEpoch: 4 });
+  log.writePending();
+  const writes = vi.spyOn(disk, "writeFileAtomic");
+  log.flush();
+  expect(writes.mock.calls.map(([path]) => path)).toContain("/one/t-0/leader-epoch-checkpoint");
+});
+
 test("a log without records does not wait for the device", async () => {
   const disk = new FaultyDisk({ seed: 3 });
   const log = await openLog(disk);
