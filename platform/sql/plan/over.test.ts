@@ -15,6 +15,7 @@ test.each([
   ["AVG", -1e20, [3, 3.5]],
   ["VAR_POP", "NaN", [4, 2.25]],
   ["VAR_POP", 1e20, [4, 2.25]],
+  ["VAR_SAMP", 1e20, [8, 4.5]],
 ])("in batch mode, %s forgets the value %s when it leaves the frame", (name, first, wanted) => {
   const rows: InputItem[] = [first, 1, 5, 2].map((a, id) => ["+I", id, a]);
   const results = finalRows(

@@ -7,7 +7,7 @@ import { type Row, type RowFunction, type RowKind, rowKinds } from "../base/row.
 import { endOfInput, SingleInput } from "../base/row-operator.ts";
 import type { ScratchStore } from "../state/scratch-store.ts";
 import { SortedRows } from "../state/sorted-rows.ts";
-import type { FrameOptions, RowPlace } from "./frame.ts";
+import { type FrameOptions, frameAt, type RowPlace } from "./frame.ts";
 import { FrameAggregates } from "./frame-aggregates.ts";
 import { PagedRows, type RowList } from "./partition-rows.ts";
 
@@ -82,7 +82,7 @@ export class BatchOver extends SingleInput {
 
   *#answer(rows: RowList): Work {
     const { aggregates, calls, order } = this.#options;
-    const frames = new FrameAggregates(this.#options);
+    const frames = new FrameAggregates(aggregates);
     const place = { rows, at: 0, firstEqual: 0, afterEqual: 0, distinctCount: 0 };
     for (; place.at < rows.length; place.at++) {
       const row = rows.at(place.at)!;
@@ -91,10 +91,8 @@ export class BatchOver extends SingleInput {
         place.distinctCount++;
         while (place.afterEqual < rows.length && order(rows.at(place.afterEqual)!, row) === 0) yield place.afterEqual++;
       }
-      if (aggregates.calls.length > 0) yield* frames.moveTo(place);
-      const results = calls.map((call) =>
-        typeof call === "number" ? aggregates.result(frames.accumulators, call) : placeResult(call, place),
-      );
+      if (aggregates.calls.length > 0) yield* frames.moveTo(rows, frameAt(place, this.#options));
+      const results = calls.map((call) => (typeof call === "number" ? frames.result(call) : placeResult(call, place)));
       yield this.output.onRow(rowKinds.insert, [...row, ...results]);
     }
   }
