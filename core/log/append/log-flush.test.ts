@@ -64,10 +64,6 @@ test.each(["flush", "flushAsync"] as const)(
     log.append(plainBatch(2), { ...asClient(world), leaderEpoch: 4 });
     log.writePending();
     await log[flush]();
-    // One sync is enough, however many flushes follow.
-    const writes = vi.spyOn(disk, "writeFileAtomic");
-    log.writeEpochs();
-    expect(writes).not.toHaveBeenCalled();
     disk.crash({ writes: "all" });
     expect(disk.readFile("/one/t-0/leader-epoch-checkpoint").toString()).toBe("0\n1\n4 0\n");
   },
@@ -96,4 +92,18 @@ test("a log without records does not wait for the device", async () => {
   log.flush();
   expect(disk.readFile("/one/t-0/leader-epoch-checkpoint").toString()).toBe("0\n1\n4 0\n");
   for (const sync of syncs) expect(sync).not.toHaveBeenCalled();
+});
+
+test("epochs that are synced are not written again, neither by the same process nor by the next", async () => {
+  const disk = new FaultyDisk({ seed: 6 });
+  const log = await openLog(disk);
+  log.assignLeaderEpoch(4, log.logEndOffset);
+  log.writeEpochs();
+  log.append(plainBatch(2), { ...asClient(world), leaderEpoch: 4 });
+  log.writePending();
+  const writes = vi.spyOn(disk, "writeFileAtomic");
+  await log.flushAsync();
+  disk.crash();
+  (await openLog(disk)).writeEpochs();
+  expect(writes.mock.calls.map(([path]) => path)).not.toContain("/one/t-0/leader-epoch-checkpoint");
 });
