@@ -53,6 +53,16 @@ test("garbage stops no job", () => {
   expect([stopped, bytes.collections]).toEqual([[], 1]);
 });
 
+test("a job is stopped if its young objects would overflow the heap when they grow old", () => {
+  let oldBytes = 700;
+  const collect = (): void => void (oldBytes = 850);
+  const heap = new SharedHeap({ bytesMax: 1000, usedBytes: () => 850, oldBytes: () => oldBytes, collect });
+  const user = { dueBytes: 0, measureHeap: () => 800, onHeapFull: vi.fn() };
+  heap.enter(user);
+  heap.check(user);
+  expect(user.onHeapFull).toHaveBeenCalledOnce();
+});
+
 test("a job is stopped before it asks for more than is left", () => {
   const { heap, stopped, users } = heapWith([500]);
   users[0]!.dueBytes = 500;

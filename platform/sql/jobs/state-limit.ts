@@ -107,7 +107,8 @@ export class SharedHeap {
     // What is due comes on top of a heap that may be almost full for a moment.
     const dueShare = Math.max(0, growing.dueBytes / heap.bytesMax - (1 - lastShare));
     const isWaiting = this.#ending.size > 0;
-    if (!this.#isAbove((isWaiting ? lastShare : collectedShare) - dueShare)) return;
+    // Young objects count too. They can be a third of a small heap, and may all survive the next collection.
+    if (heap.usedBytes() <= ((isWaiting ? lastShare : collectedShare) - dueShare) * heap.bytesMax) return;
     const shares = (isWaiting ? [growing] : [...this.#users.keys()]).map((user) =>
       this.#shareOf(user, user === growing && dueShare > 0 ? user.dueBytes : 0),
     );
