@@ -75,8 +75,6 @@ export interface AggregateFunction {
   readonly retract: ((accumulator: Value, args: Row) => Value) | null;
   merge(accumulator: Value, other: Value): Value;
   result(accumulator: Value): Value;
-  /** Whether the accumulator is a floating point number, so that `retract` does not exactly undo `add`. */
-  readonly isRounded?: boolean;
   /** Missing: an accumulator is always stored whole. */
   readonly large?: LargeValues | undefined;
 }

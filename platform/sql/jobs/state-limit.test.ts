@@ -55,7 +55,9 @@ test("garbage stops no job", () => {
 
 test("a job is stopped if its young objects would overflow the heap when they grow old", () => {
   let oldBytes = 700;
-  const collect = (): void => void (oldBytes = 850);
+  const collect = (): void => {
+    oldBytes = 850;
+  };
   const heap = new SharedHeap({ bytesMax: 1000, usedBytes: () => 850, oldBytes: () => oldBytes, collect });
   const user = { dueBytes: 0, measureHeap: () => 800, onHeapFull: vi.fn() };
   heap.enter(user);

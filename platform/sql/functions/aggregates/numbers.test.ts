@@ -1,39 +1,101 @@
-// Subtraction cannot take NaN or an infinity out of a streaming aggregate again, so the job must count that.
+// A retracted value must leave no trace in a sum, mean or variance of floating point numbers.
+import { seededRandom } from "@blumfeld/core/base";
 import { expect, test } from "vitest";
+import type { AggregateFunction, TypedExpression } from "../../expressions/typed.ts";
 import { plainEngine } from "../../session/test-support/plain-engine.ts";
+import { doubleType } from "../../types/index.ts";
+import type { Value } from "../../values/value.ts";
+import type { AggregateArguments } from "./definition.ts";
+import { numberAggregates } from "./numbers.ts";
+import { varianceAggregates } from "./variance.ts";
 
-/** The reasons that the job counts. */
-async function reasonsOf(query: string, mode: "streaming" | "batch"): Promise<string[]> {
+async function lastValueOf(query: string): Promise<unknown> {
   const engine = plainEngine();
-  const runner = engine.openRunner(new Map([["execution.runtime-mode", mode]]));
+  const runner = engine.openRunner();
   try {
     const execution = await runner.execute(query);
-    while ((await execution.take(10, 1000)) !== null);
-    return engine.jobs
-      .all()
-      .at(-1)!
-      .status.changedValues.map(({ reason }) => reason);
+    let last: unknown;
+    for (let rows = await execution.take(10, 1000); rows !== null; rows = await execution.take(10, 1000))
+      last = rows.at(-1)?.row[0] ?? last;
+    return last;
   } finally {
     await runner.close();
     await engine.close();
   }
 }
 
-/** The last row replaces the value of the key 1. */
-const rows = (replaced: string): string =>
-  `(VALUES (1, 0, CAST('${replaced}' AS DOUBLE)), (2, 1, 1E0), (1, 2, 2E0)) AS t (k, id, x)`;
-
-test.each(["SUM", "AVG", "VAR_POP"])(
-  "a streaming %s counts a retracted NaN or infinity, but no other number",
-  async (name) => {
-    const query = (replaced: string): string =>
-      `SELECT ${name}(x) FROM (SELECT k, LAST_VALUE(x) AS x FROM ${rows(replaced)} GROUP BY k)`;
-    expect(await reasonsOf(query("NaN"), "streaming")).toEqual([expect.stringContaining("stays NaN")]);
-    expect(await reasonsOf(query("-Infinity"), "streaming")).toEqual([expect.stringContaining("stays NaN")]);
-    expect(await reasonsOf(query("7"), "streaming")).toEqual([]);
+test.each(["FLOAT", "DOUBLE"].flatMap((type) => ["NaN", "-Infinity", "1E30"].map((value) => [type, value])))(
+  "a streaming query forgets the %s %s when an update replaces it",
+  async (type, replaced) => {
+    const rows = `(VALUES (1, '${replaced}'), (2, '1'), (1, '3')) AS t (k, x)`;
+    const latest = `(SELECT k, LAST_VALUE(CAST(x AS ${type})) AS x FROM ${rows} GROUP BY k)`;
+    expect(await lastValueOf(`SELECT ARRAY[SUM(x), AVG(x), VAR_POP(x)] FROM ${latest}`)).toEqual([4, 2, 1]);
   },
 );
 
-test("a batch frame is computed again without the NaN, so nothing is counted", async () => {
-  expect(await reasonsOf(`SELECT SUM(x) OVER (ORDER BY id ROWS 1 PRECEDING) FROM ${rows("NaN")}`, "batch")).toEqual([]);
+function functionOf(name: string, retracts: boolean, reasons: string[] = []): AggregateFunction {
+  const definition = [...numberAggregates, ...varianceAggregates].find(({ names }) => names.includes(name))!;
+  const args = [{ type: doubleType } as TypedExpression];
+  return definition
+    .type({ name, args } as unknown as AggregateArguments)
+    .make(retracts, (reason) => reasons.push(reason));
+}
+
+const addAll = (fn: AggregateFunction, numbers: readonly number[], accumulator = fn.create()): Value =>
+  numbers.reduce<Value>((sofar, number) => fn.add(sofar, [number]), accumulator);
+
+const retractAll = (fn: AggregateFunction, numbers: readonly number[], accumulator: Value): Value =>
+  numbers.reduce<Value>((sofar, number) => fn.retract!(sofar, [number]), accumulator);
+
+const { MAX_VALUE, MIN_VALUE, NaN: notANumber, POSITIVE_INFINITY: infinity } = Number;
+const extremes = [MAX_VALUE, -MAX_VALUE, MIN_VALUE, 1e100, -1e30, 1e15, 1e-200, notANumber, infinity, -infinity];
+
+test.each(["SUM", "AVG", "VAR_POP"])("%s is that of the remaining values, however accumulators were merged", (name) => {
+  const random = seededRandom(1);
+  const fn = functionOf(name, true);
+  for (let round = 0; round < 300; round++) {
+    const scale = [1, 1e-100, 1e100][random.below(3)]!;
+    const kept = Array.from({ length: 4 }, () => scale * random.fraction());
+    const gone = Array.from({ length: 4 }, () => extremes[random.below(extremes.length)]!);
+    const halves = [0, 2].map((at) => addAll(fn, [gone[at]!, kept[at]!, gone[at + 1]!, kept[at + 1]!]));
+    const accumulator = retractAll(fn, gone, fn.merge(halves[0]!, halves[1]!));
+    const sum = kept.reduce((total, number) => total + number);
+    const variance = kept.reduce((total, number) => total + (number - sum / 4) ** 2, 0) / 4;
+    const expected = { SUM: sum, AVG: sum / 4, VAR_POP: variance }[name]!;
+    expect((fn.result(accumulator) as number) / expected).toBeCloseTo(1, 10);
+  }
+});
+
+test.each([
+  ["SUM", [infinity, -infinity, 1], -infinity, infinity],
+  ["SUM", [notANumber, -infinity, 1], notANumber, -infinity],
+  ["SUM", [notANumber, 1, 2], 1, notANumber],
+  ["SUM", [MAX_VALUE, MAX_VALUE, 1], 1, infinity],
+  ["SUM", [MAX_VALUE, MAX_VALUE], MAX_VALUE, MAX_VALUE],
+  ["SUM", [0.1, 0.2, 0.3, 0], 0, 0.1 + 0.2 + 0.3],
+  ["VAR_POP", [infinity, 1, 2], 1, notANumber],
+])("%s of %o without %d is %d", (name, numbers, gone, expected) => {
+  const fn = functionOf(name, true);
+  expect(fn.result(retractAll(fn, [gone], addAll(fn, numbers)))).toBe(expected);
+});
+
+test.each([
+  ["SUM", [4, 2], 4, 8],
+  ["VAR_POP", [2, 2, 2], 1, 1],
+])("%s continues the state of an earlier release, also after going back to it", (name, stored, before, after) => {
+  const fn = functionOf(name, true);
+  const accumulator = retractAll(fn, [1e30], addAll(fn, [1e30], stored));
+  expect(fn.result(accumulator)).toBe(before);
+  // Without retractions, a function changes only the rounded parts, as earlier releases do.
+  addAll(functionOf(name, false), [1, 3], accumulator);
+  expect(fn.result(retractAll(fn, [1e30], addAll(fn, [1e30], accumulator)))).toBe(after);
+});
+
+test("a stored NaN without totals is counted at each retraction, until the group is empty", () => {
+  const reasons: string[] = [];
+  const fn = functionOf("SUM", true, reasons);
+  const accumulator = retractAll(fn, [notANumber], [notANumber, 2]);
+  expect(fn.result(accumulator)).toBeNaN();
+  expect(fn.result(addAll(fn, [5], retractAll(fn, [1], accumulator)))).toBe(5);
+  expect(reasons).toEqual([expect.stringContaining("stays NaN")]);
 });

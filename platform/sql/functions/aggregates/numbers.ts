@@ -22,8 +22,11 @@ import {
   type AggregateDefinition,
   inPlace,
   type Parts,
+  type Steps,
   type TypedAggregate,
 } from "./definition.ts";
+import { exactOf, roundedOf } from "./exact-number.ts";
+import { corrected, notFiniteSumOf, type RoundedAccumulator, withExactTotals } from "./exact-totals.ts";
 
 export function onlyNumber({ args, at, name }: AggregateArguments): TypedExpression {
   const [value] = args;
@@ -55,12 +58,6 @@ function counted({ args, at }: AggregateArguments): TypedAggregate {
   if (args.length > 1) throw new SqlError("plan", "COUNT takes one value, or *", at);
   const fn = args.length === 0 ? countRows : countValues;
   return { args, type: notNull(bigintType), make: () => fn };
-}
-
-/** Subtracting NaN or an infinity cannot restore a sum. As in Flink, the sum stays NaN until its group has no values. */
-export function countIfNotFinite(retracted: number, changed?: CountChanged): void {
-  if (Number.isFinite(retracted)) return;
-  changed?.("an aggregate stays NaN after a NaN or an infinity was retracted; filter such values out", `${retracted}`);
 }
 
 /** How a sum of numbers of one type is kept: the type of the sum, and how a number is added to it or subtracted from it. */
@@ -95,10 +92,7 @@ function sumAdder(type: SqlType, changed?: CountChanged): Adder {
     return {
       type: orNull(type),
       add: (sum, value) => round((sum as number) + (value as number)),
-      subtract(sum, value) {
-        countIfNotFinite(value as number, changed);
-        return round((sum as number) - (value as number));
-      },
+      subtract: (sum, value) => round((sum as number) - (value as number)),
     };
   }
   const wrapped = integerFitter("a sum", type, changed);
@@ -109,12 +103,12 @@ function sumAdder(type: SqlType, changed?: CountChanged): Adder {
   };
 }
 
-/**
- * Makes an aggregate function that keeps the sum and the count of the values that are not null. `result` computes the answer from both; it is only called if
- * the count is not 0.
- */
-function summed(name: string, adder: Adder, result: (sum: Value, count: number) => Value): AggregateFunction {
-  const fn = inPlace({
+/** Computes the answer from the sum and the count. It is only called if the count is not 0. */
+type SumResult = (sum: Value, count: number) => Value;
+
+/** The accumulator has the sum and the count of the values that are not null. */
+function sumSteps(name: string, adder: Adder, result: SumResult): Steps {
+  return {
     name,
     accumulatorType: fields(adder.type, notNull(bigintType)),
     create: () => [0, 0],
@@ -136,13 +130,31 @@ function summed(name: string, adder: Adder, result: (sum: Value, count: number) 
       parts[1] = (parts[1] as number) + (other[1] as number);
     },
     result: ([sum, count]: Parts) => (count === 0 ? null : result(sum!, count as number)),
-  });
-  return { ...fn, isRounded: isApproximate(adder.type) };
+  };
+}
+
+const roundedSum = (type: SqlType): RoundedAccumulator => ({
+  partCount: 2,
+  countIndex: 1,
+  numberOf: (value) => value as number,
+  totalsOf: ([sum]) => [exactOf(sum!), null, 0, 0],
+  correct(parts, totals) {
+    const sum = notFiniteSumOf(totals) ?? roundedOf(totals[0]);
+    parts[0] = type.kind === "FLOAT" ? corrected(parts[0]!, Math.fround(sum), 1e-6) : corrected(parts[0]!, sum);
+  },
+});
+
+/** Makes an aggregate function that adds its values as numbers of this type. */
+function summed(name: string, type: SqlType, result: SumResult): TypedAggregate["make"] {
+  return (retracts, changed) => {
+    const steps = sumSteps(name, sumAdder(type, changed), result);
+    return inPlace(retracts && isApproximate(type) ? withExactTotals(steps, roundedSum(type), changed) : steps);
+  };
 }
 
 function totalled(call: AggregateArguments): TypedAggregate {
   const value = onlyNumber(call);
-  const make: TypedAggregate["make"] = (_, changed) => summed("SUM", sumAdder(value.type, changed), (sum) => sum);
+  const make = summed("SUM", value.type, (sum) => sum);
   return { args: call.args, type: orNull(sumAdder(value.type).type), make };
 }
 
@@ -151,22 +163,17 @@ function averaged(call: AggregateArguments): TypedAggregate {
   const { type } = onlyNumber(call);
   if (isApproximate(type)) {
     const round = type.kind === "FLOAT" ? Math.fround : (value: number): number => value;
-    const make: TypedAggregate["make"] = (_, changed) =>
-      summed("AVG", sumAdder(doubleType, changed), (sum, count) => round((sum as number) / count));
+    const make = summed("AVG", doubleType, (sum, count) => round((sum as number) / count));
     return { args: call.args, type: orNull(type), make };
   }
   if (type.kind === "DECIMAL") {
     const shape = averageShape(type);
-    const make: TypedAggregate["make"] = (_, changed) =>
-      summed("AVG", sumAdder(type, changed), (sum, count) =>
-        sum === null ? null : divideDecimal(sum as Whole, type.scale, count, 0, shape.scale),
-      );
+    const make = summed("AVG", type, (sum, count) =>
+      sum === null ? null : divideDecimal(sum as Whole, type.scale, count, 0, shape.scale),
+    );
     return { args: call.args, type: { kind: "DECIMAL", ...shape, nullable: true }, make };
   }
-  const make: TypedAggregate["make"] = (_, changed) =>
-    summed("AVG", sumAdder(bigintType, changed), (sum, count) =>
-      wrapInteger(divideWhole(sum as Whole, count), type.kind),
-    );
+  const make = summed("AVG", bigintType, (sum, count) => wrapInteger(divideWhole(sum as Whole, count), type.kind));
   return { args: call.args, type: orNull(type), make };
 }
 

@@ -1,10 +1,17 @@
 // The aggregate functions for variances and standard deviations. They are computed in DOUBLE, updated with each row, and converted to the type of the argument.
-import type { AggregateFunction, CountChanged } from "../../expressions/typed.ts";
 import { averageShape, bigintType, doubleType, notNull, orNull, rowType, type SqlType } from "../../types/index.ts";
 import type { Value } from "../../values/value.ts";
 import { numberCaster } from "../cast/numbers.ts";
-import { type AggregateArguments, type AggregateDefinition, inPlace, type TypedAggregate } from "./definition.ts";
-import { countIfNotFinite, onlyNumber } from "./numbers.ts";
+import {
+  type AggregateArguments,
+  type AggregateDefinition,
+  inPlace,
+  type Steps,
+  type TypedAggregate,
+} from "./definition.ts";
+import { exactNegation, exactOf, exactProduct, exactSum, roundedOf } from "./exact-number.ts";
+import { corrected, notFiniteSumOf, type RoundedAccumulator, withExactTotals } from "./exact-totals.ts";
+import { onlyNumber } from "./numbers.ts";
 
 const accumulatorType = rowType([
   { name: "count", type: notNull(bigintType) },
@@ -23,19 +30,41 @@ const resultTypeOf = (type: SqlType): SqlType =>
 
 function spread(call: AggregateArguments, kind: Spread): TypedAggregate {
   const { type } = onlyNumber(call);
-  const make: TypedAggregate["make"] = (_, changed) => spreadFunction(call.name, type, kind, changed);
+  const make: TypedAggregate["make"] = (retracts, changed) => {
+    const steps = spreadSteps(call.name, type, kind);
+    return inPlace(retracts ? withExactTotals(steps, roundedSpread(type), changed) : steps);
+  };
   return { args: call.args, type: orNull(resultTypeOf(type)), make };
 }
 
-function spreadFunction(
-  name: string,
-  type: SqlType,
-  { isRoot, isSample }: Spread,
-  changed?: CountChanged,
-): AggregateFunction {
+const roundedSpread = (type: SqlType): RoundedAccumulator => ({
+  partCount: 3,
+  countIndex: 0,
+  numberOf: numberCaster(type, doubleType) as RoundedAccumulator["numberOf"],
+  totalsOf([count, mean, squares]) {
+    const sum = exactProduct(exactOf(count!), exactOf(mean!));
+    return [sum, exactSum(exactOf(squares!), exactProduct(sum, exactOf(mean!))), 0, 0];
+  },
+  correct(parts, totals) {
+    if (notFiniteSumOf(totals) !== null) {
+      parts.fill(Number.NaN, 1, 3);
+      return;
+    }
+    const [sum, sumOfSquares] = totals;
+    const [count, mean, squares] = parts;
+    const squaresTimesCount = exactSum(
+      exactProduct(exactOf(count!), sumOfSquares!),
+      exactNegation(exactProduct(sum, sum)),
+    );
+    parts[1] = corrected(mean!, roundedOf(sum, count));
+    parts[2] = corrected(squares!, roundedOf(squaresTimesCount, count));
+  },
+});
+
+function spreadSteps(name: string, type: SqlType, { isRoot, isSample }: Spread): Steps {
   const numberOf = numberCaster(type, doubleType)!;
   const resultOf = numberCaster(doubleType, resultTypeOf(type))!;
-  const fn = inPlace({
+  return {
     name,
     accumulatorType,
     create: () => [0, 0, 0],
@@ -53,7 +82,6 @@ function spreadFunction(
       if (value === null) return;
       const number = numberOf(value!) as number;
       const count = (parts[0] as number) - 1;
-      if (count > 0) countIfNotFinite(number, changed);
       const distance = number - (parts[1] as number);
       const mean = count === 0 ? 0 : (parts[1] as number) - distance / count;
       parts[0] = count;
@@ -73,12 +101,11 @@ function spreadFunction(
     result([count, , squares]): Value {
       const divisor = (count as number) - (isSample ? 1 : 0);
       if (divisor <= 0) return null;
-      // After the values of deleted rows were subtracted, rounding errors can leave a sum of squares below 0.
+      // Rounding errors can have left a sum of squares below 0 in the state of an earlier release.
       const variance = Math.max(squares as number, 0) / divisor;
       return resultOf(isRoot ? Math.sqrt(variance) : variance) ?? null;
     },
-  });
-  return { ...fn, isRounded: true };
+  };
 }
 
 const define = (names: readonly string[], about: string, kind: Spread): AggregateDefinition => ({

@@ -13,8 +13,6 @@ export interface Aggregation {
   readonly retract: { of(accumulator: unknown, args: Row): unknown }["of"] | null;
   merge(accumulator: unknown, other: unknown): unknown;
   result(accumulator: unknown): unknown;
-  /** Whether the accumulator is a floating point number, so that `retract` does not exactly undo `add`. */
-  readonly isRounded?: boolean;
   /** Missing: an accumulator is always stored whole. */
   readonly large?: LargeValues | undefined;
 }

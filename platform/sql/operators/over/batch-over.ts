@@ -1,6 +1,6 @@
 // OVER in batch mode: waits for all rows before it computes the first result. So every frame and every function is possible, also those that look at later
 // rows.
-import type { Aggregates } from "../aggregates/aggregates.ts";
+import type { Accumulators, Aggregates } from "../aggregates/aggregates.ts";
 import type { Work } from "../base/backlog.ts";
 import { areKeysEqual, compareKeys, keyOfColumns, type RowKey } from "../base/keys.ts";
 import { type Row, type RowFunction, type RowKind, rowKinds } from "../base/row.ts";
@@ -8,7 +8,6 @@ import { endOfInput, SingleInput } from "../base/row-operator.ts";
 import type { ScratchStore } from "../state/scratch-store.ts";
 import { SortedRows } from "../state/sorted-rows.ts";
 import { type FrameOptions, frameAt, type RowPlace } from "./frame.ts";
-import { FrameAggregates } from "./frame-aggregates.ts";
 import { PagedRows, type RowList } from "./partition-rows.ts";
 
 /** A function whose result depends on the row's place in its partition and not on a frame, such as RANK. */
@@ -82,7 +81,7 @@ export class BatchOver extends SingleInput {
 
   *#answer(rows: RowList): Work {
     const { aggregates, calls, order } = this.#options;
-    const frames = new FrameAggregates(aggregates);
+    const frames = new FrameAggregates(this.#options);
     const place = { rows, at: 0, firstEqual: 0, afterEqual: 0, distinctCount: 0 };
     for (; place.at < rows.length; place.at++) {
       const row = rows.at(place.at)!;
@@ -91,10 +90,42 @@ export class BatchOver extends SingleInput {
         place.distinctCount++;
         while (place.afterEqual < rows.length && order(rows.at(place.afterEqual)!, row) === 0) yield place.afterEqual++;
       }
-      if (aggregates.calls.length > 0) yield* frames.moveTo(rows, frameAt(place, this.#options));
-      const results = calls.map((call) => (typeof call === "number" ? frames.result(call) : placeResult(call, place)));
+      if (aggregates.calls.length > 0) yield* frames.moveTo(place);
+      const results = calls.map((call) =>
+        typeof call === "number" ? aggregates.result(frames.accumulators, call) : placeResult(call, place),
+      );
       yield this.output.onRow(rowKinds.insert, [...row, ...results]);
     }
+  }
+}
+
+/**
+ * Computes the aggregates of one row after the other, each over the row's frame. The frames of neighbouring rows overlap, so most of the work is done only
+ * once.
+ */
+class FrameAggregates {
+  accumulators: Accumulators;
+  readonly #options: BatchOverOptions;
+  #from = 0;
+  /** The index after the last row that was added to the accumulators. */
+  #end = 0;
+
+  constructor(options: BatchOverOptions) {
+    this.#options = options;
+    this.accumulators = options.aggregates.create();
+  }
+
+  *moveTo(place: RowPlace): Work {
+    const { aggregates } = this.#options;
+    const [from, last] = frameAt(place, this.#options);
+    const isAhead = from >= this.#from && last + 1 >= this.#end;
+    if (!isAhead || from >= this.#end || (from > this.#from && !aggregates.canRetract)) {
+      this.accumulators = aggregates.create();
+      this.#from = from;
+      this.#end = from;
+    }
+    for (; this.#end <= last; this.#end++) yield aggregates.add(this.accumulators, place.rows.at(this.#end)!);
+    for (; this.#from < from; this.#from++) yield aggregates.retract(this.accumulators, place.rows.at(this.#from)!);
   }
 }
 

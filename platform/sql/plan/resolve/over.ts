@@ -137,7 +137,10 @@ function distanceOf(node: ExpressionNode, orderType: SqlType | undefined, contex
   }
   if (isInterval(type) && orderType !== undefined && isNumeric(orderType)) {
     const advice = "write the distance as a number in the unit of the column";
-    context.constants.changed?.(`the interval of a RANGE over numbers counts as milliseconds; ${advice}`, "");
+    context.constants.changed?.(
+      `an interval is the distance of a RANGE over numbers, so it counts as milliseconds; ${advice}`,
+      "",
+    );
   }
   if (isInterval(type))
     return String(intervalMsOf(node, "the distance of RANGE", context) / (orderType?.kind === "DATE" ? dayMs : 1));

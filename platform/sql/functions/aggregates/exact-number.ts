@@ -1,0 +1,40 @@
+// Sums and products of floating point numbers, without any rounding.
+
+/** The number `digits` × 2 ^ `exponent`. Checkpoints contain this form. */
+export type ExactNumber = readonly [digits: bigint, exponent: number];
+
+export const exactZero: ExactNumber = [0n, 0];
+
+/** The number must be finite. */
+export function exactOf(number: number): ExactNumber {
+  let digits = number;
+  let exponent = 0;
+  while (!Number.isInteger(digits)) {
+    digits *= 2 ** 16;
+    exponent -= 16;
+  }
+  return [BigInt(digits), exponent];
+}
+
+export function exactSum(left: ExactNumber, right: ExactNumber): ExactNumber {
+  const shift = left[1] - right[1];
+  if (shift < 0) return exactSum(right, left);
+  const aligned = shift === 0 ? left[0] : left[0] << BigInt(shift);
+  return [aligned + right[0], right[1]];
+}
+
+export const exactProduct = (left: ExactNumber, right: ExactNumber): ExactNumber => [
+  left[0] * right[0],
+  left[1] + right[1],
+];
+
+export const exactNegation = ([digits, exponent]: ExactNumber): ExactNumber => [-digits, exponent];
+
+/** Divides by a whole number, and rounds to a DOUBLE. The last digit may be wrong. */
+export function roundedOf([digits, exponent]: ExactNumber, divisor = 1): number {
+  const rounded = Number(digits);
+  if (!Number.isFinite(rounded)) return roundedOf([digits >> 512n, exponent + 512], divisor);
+  // The whole power of two may be beyond the range of a DOUBLE although the result is not.
+  const half = exponent >> 1;
+  return (rounded / divisor) * 2 ** half * 2 ** (exponent - half);
+}

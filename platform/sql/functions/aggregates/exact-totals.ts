@@ -1,0 +1,108 @@
+// Corrects a floating point accumulator after a retraction. Subtraction cannot undo the addition of NaN, an infinity or
+// a huge number, so the accumulator also keeps exact totals. See docs/decisions/0146-exact-totals-for-retractions.md.
+import type { CountChanged } from "../../expressions/typed.ts";
+import type { Value } from "../../values/value.ts";
+import type { Parts, Steps } from "./definition.ts";
+import { type ExactNumber, exactNegation, exactOf, exactProduct, exactSum } from "./exact-number.ts";
+
+/** The sums leave out the values that are not finite. Checkpoints contain this form. */
+export type Totals = readonly [
+  sum: ExactNumber,
+  /** Null if the function does not need the squares. */
+  sumOfSquares: ExactNumber | null,
+  /** How many values are NaN or positive infinity. */
+  highCount: number,
+  /** How many values are NaN or negative infinity. */
+  lowCount: number,
+];
+
+/** An accumulator whose parts are a count and some rounded numbers. */
+export interface RoundedAccumulator {
+  readonly partCount: number;
+  readonly countIndex: number;
+  numberOf(value: Value): number;
+  /** Returns the totals of values that would give these parts, which are all finite. */
+  totalsOf(parts: readonly number[]): Totals;
+  correct(parts: number[], totals: Totals): void;
+}
+
+/** Keeps the rounded number, which has Flink's digits, unless it differs from the right one by more than this fraction. */
+export function corrected(rounded: number, right: number, tolerance = 1e-12): number {
+  const isClose = Number.isFinite(right) && Math.abs(rounded - right) <= tolerance * Math.abs(right);
+  return isClose ? rounded : right;
+}
+
+/** Returns the sum of the values that are not finite, or null if there are none. */
+export function notFiniteSumOf([, , highCount, lowCount]: Totals): number | null {
+  if (highCount > 0) return lowCount > 0 ? Number.NaN : Number.POSITIVE_INFINITY;
+  return lowCount > 0 ? Number.NEGATIVE_INFINITY : null;
+}
+
+function withNumber([sum, sumOfSquares, highCount, lowCount]: Totals, number: number, sign: 1 | -1): Totals {
+  if (!Number.isFinite(number))
+    return [sum, sumOfSquares, highCount + (number < 0 ? 0 : sign), lowCount + (number > 0 ? 0 : sign)];
+  const exact = exactOf(number);
+  const signed = sign > 0 ? exact : exactNegation(exact);
+  return [
+    exactSum(sum, signed),
+    sumOfSquares && exactSum(sumOfSquares, exactProduct(signed, exact)),
+    highCount,
+    lowCount,
+  ];
+}
+
+const merged = (one: Totals, other: Totals): Totals => [
+  exactSum(one[0], other[0]),
+  one[1] && exactSum(one[1], other[1]!),
+  one[2] + other[2],
+  one[3] + other[3],
+];
+
+/**
+ * Stores two more parts after the rounded ones: the totals, and a copy of the rounded parts. Earlier releases change
+ * only the rounded parts, so the copy shows whether the totals still hold.
+ */
+export function withExactTotals(steps: Steps, accumulator: RoundedAccumulator, changed?: CountChanged): Steps {
+  const { countIndex, numberOf, partCount } = accumulator;
+  /** Null if an earlier release has left parts that are not finite, from which no totals follow. */
+  const load = (parts: Parts): Totals | null => {
+    const copy = parts[partCount + 1] as readonly number[] | undefined;
+    if (copy?.every((part, at) => Object.is(part, parts[at]))) return parts[partCount] as Totals;
+    const rounded = parts.slice(0, partCount) as number[];
+    return rounded.every(Number.isFinite) ? accumulator.totalsOf(rounded) : null;
+  };
+  const store = (parts: Parts, totals: Totals | null): void => {
+    if (totals === null) {
+      parts.length = partCount;
+      return;
+    }
+    parts[partCount] = totals as Value;
+    parts[partCount + 1] = parts.slice(0, partCount);
+  };
+  return {
+    ...steps,
+    add(parts, args) {
+      if (args[0] === null) return;
+      const totals = load(parts);
+      steps.add(parts, args);
+      store(parts, totals && withNumber(totals, numberOf(args[0]!), 1));
+    },
+    retract(parts, args) {
+      if (args[0] === null) return;
+      const before = load(parts);
+      steps.retract!(parts, args);
+      // The steps have reset the empty accumulator.
+      if (parts[countIndex] === 0) return store(parts, null);
+      const totals = before && withNumber(before, numberOf(args[0]!), -1);
+      if (totals === null) changed?.("an aggregate that an earlier release has stored stays NaN or infinite", "");
+      else accumulator.correct(parts as number[], totals);
+      store(parts, totals);
+    },
+    merge(parts, other) {
+      const own = load(parts);
+      const others = load(other);
+      steps.merge(parts, other);
+      store(parts, own && others && merged(own, others));
+    },
+  };
+}
