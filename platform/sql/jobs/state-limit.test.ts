@@ -53,6 +53,21 @@ test("garbage stops no job", () => {
   expect([stopped, bytes.collections]).toEqual([[], 1]);
 });
 
+test("the garbage of a steady job causes only one collection", () => {
+  let usedBytes = 850;
+  const collect = vi.fn(() => {
+    usedBytes = 550;
+  });
+  const heap = new SharedHeap({ bytesMax: 1000, usedBytes: () => usedBytes, oldBytes: () => 550, collect });
+  const user = { dueBytes: 0, measureHeap: () => 500, onHeapFull: vi.fn() };
+  heap.enter(user);
+  for (let round = 0; round < 3; round++) {
+    usedBytes = 850;
+    heap.check(user);
+  }
+  expect([collect.mock.calls.length, user.onHeapFull.mock.calls.length]).toEqual([1, 0]);
+});
+
 test("a job is stopped if its young objects would overflow the heap when they grow old", () => {
   let oldBytes = 700;
   const collect = (): void => {

@@ -116,6 +116,8 @@ export class SharedHeap {
     if (cause !== undefined) {
       heap.collect();
       if (this.#isAbove((isWaiting ? collectedShare : fullShare) - dueShare)) this.#stop(cause.user);
+      // It was only garbage. Otherwise a steady job would cause a full collection whenever the young objects are many.
+      else if (!this.#isAbove(watchedShare)) this.#noteSizes();
     } else {
       const suspect = suspectAmong(shares, suspectShareMin * heap.bytesMax, this.#isAbove(lastShare));
       if (suspect !== undefined) this.#examine(suspect.user);

@@ -46,16 +46,20 @@ describe("cases whose answer is not Flink's", () => {
     expect(sorted(runCase(each, inputFile).results[0]!.changelog!)).toEqual(sorted(each.changelog!));
   });
 
-  test.skipIf(missingGolden(tables))("aggregate-018 has the deviation 0 where Flink has null", () => {
-    const each = caseOf(tables, "aggregate-018");
-    const changelog = each.changelog!.map(
-      ([item, kind, key, ...values]): ChangeItem => [
-        item,
-        kind,
-        key!,
-        ...values.map((value) => (key === "p" ? (value ?? 0) : value)),
-      ],
-    );
+  // The items 5 and 6 retract extreme values. Then the column b has 1 and -3, and after that only one row is left.
+  test.skipIf(missingGolden(tables)).each<[string, Record<number, Record<string, unknown>>]>([
+    ["aggregate-006", { 6: { f: 0.2, d: 0.2 } }],
+    ["aggregate-018", { 5: { b: "2" }, 6: { i: 0, b: "0", f: 0, d: 0 } }],
+    ["aggregate-022", { 5: { b: "2" } }],
+    ["aggregate-038", { 5: { b: "2" } }],
+    ["aggregate-042", { 5: { b: "8" } }],
+  ])("%s has the results of the remaining rows, where Flink's are wrong", (id, corrections) => {
+    const each = caseOf(tables, id);
+    const columns = each.schema!.map(([name]) => name);
+    const changelog = each.changelog!.map(([item, kind, ...values]): ChangeItem => {
+      const madeByItem = kind === "-U" || kind === "-D" ? Number(item) - 1 : Number(item);
+      return [item, kind, ...values.map((value, at) => corrections[madeByItem]?.[columns[at]!] ?? value)] as ChangeItem;
+    });
     const { got, wanted } = compare({ ...each, changelog }, runCase(each, inputFile));
     expect(got).toEqual(wanted);
   });

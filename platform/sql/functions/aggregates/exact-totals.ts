@@ -26,9 +26,12 @@ export interface RoundedAccumulator {
   correct(parts: number[], totals: Totals): void;
 }
 
-/** Keeps the rounded number, which has Flink's digits, unless it differs from the right one by more than this fraction. */
-export function corrected(rounded: number, right: number, tolerance = 1e-12): number {
-  const isClose = Number.isFinite(right) && Math.abs(rounded - right) <= tolerance * Math.abs(right);
+/** The fraction by which a rounded number may be wrong. */
+export const tolerances = { FLOAT: 1e-6, DOUBLE: 1e-12 } as const;
+
+/** Keeps the rounded number, which has Flink's digits, unless it differs from the right one by more than `errorMax`. */
+export function corrected(rounded: number, right: number, errorMax: number): number {
+  const isClose = Number.isFinite(right) && Math.abs(rounded - right) <= errorMax;
   return isClose ? rounded : right;
 }
 
@@ -60,7 +63,7 @@ const merged = (one: Totals, other: Totals): Totals => [
 
 /**
  * Stores two more parts after the rounded ones: the totals, and a copy of the rounded parts. Earlier releases change
- * only the rounded parts, so the copy shows whether the totals still hold.
+ * only the rounded parts, so a copy that differs shows that the totals are outdated.
  */
 export function withExactTotals(steps: Steps, accumulator: RoundedAccumulator, changed?: CountChanged): Steps {
   const { countIndex, numberOf, partCount } = accumulator;

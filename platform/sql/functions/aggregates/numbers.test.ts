@@ -3,7 +3,7 @@ import { seededRandom } from "@blumfeld/core/base";
 import { expect, test } from "vitest";
 import type { AggregateFunction, TypedExpression } from "../../expressions/typed.ts";
 import { plainEngine } from "../../session/test-support/plain-engine.ts";
-import { doubleType } from "../../types/index.ts";
+import { doubleType, intType } from "../../types/index.ts";
 import type { Value } from "../../values/value.ts";
 import type { AggregateArguments } from "./definition.ts";
 import { numberAggregates } from "./numbers.ts";
@@ -33,9 +33,9 @@ test.each(["FLOAT", "DOUBLE"].flatMap((type) => ["NaN", "-Infinity", "1E30"].map
   },
 );
 
-function functionOf(name: string, retracts: boolean, reasons: string[] = []): AggregateFunction {
+function functionOf(name: string, retracts: boolean, reasons: string[] = [], type = doubleType): AggregateFunction {
   const definition = [...numberAggregates, ...varianceAggregates].find(({ names }) => names.includes(name))!;
-  const args = [{ type: doubleType } as TypedExpression];
+  const args = [{ type } as TypedExpression];
   return definition
     .type({ name, args } as unknown as AggregateArguments)
     .make(retracts, (reason) => reasons.push(reason));
@@ -89,6 +89,21 @@ test.each([
   // Without retractions, a function changes only the rounded parts, as earlier releases do.
   addAll(functionOf(name, false), [1, 3], accumulator);
   expect(fn.result(retractAll(fn, [1e30], addAll(fn, [1e30], accumulator)))).toBe(after);
+});
+
+test("a variance is right after an update, also if the mean is far larger than the deviation", () => {
+  const fn = functionOf("VAR_POP", true);
+  const now = 1.7e12;
+  const accumulator = retractAll(fn, [1.7e16], addAll(fn, [now, now + 1, 1.7e16, now + 3]));
+  expect(fn.result(addAll(fn, [now + 8], accumulator))).toBeCloseTo(9.5, 3);
+});
+
+test("a variance is counted if it is too large for its type, but not if it only loses its fraction", () => {
+  const reasons: string[] = [];
+  const fn = functionOf("VAR_POP", false, reasons, intType);
+  expect([fn.result(addAll(fn, [0, 3])), reasons]).toEqual([2, []]);
+  fn.result(addAll(fn, [0, 100_000]));
+  expect(reasons).toEqual(["a result of VAR_POP does not fit INT; CAST its values to DOUBLE"]);
 });
 
 test("a stored NaN without totals is counted at each retraction, until the group is empty", () => {

@@ -26,7 +26,7 @@ import {
   type TypedAggregate,
 } from "./definition.ts";
 import { exactOf, roundedOf } from "./exact-number.ts";
-import { corrected, notFiniteSumOf, type RoundedAccumulator, withExactTotals } from "./exact-totals.ts";
+import { corrected, notFiniteSumOf, type RoundedAccumulator, tolerances, withExactTotals } from "./exact-totals.ts";
 
 export function onlyNumber({ args, at, name }: AggregateArguments): TypedExpression {
   const [value] = args;
@@ -133,14 +133,15 @@ function sumSteps(name: string, adder: Adder, result: SumResult): Steps {
   };
 }
 
-const roundedSum = (type: SqlType): RoundedAccumulator => ({
+const roundedSum = (kind: "FLOAT" | "DOUBLE"): RoundedAccumulator => ({
   partCount: 2,
   countIndex: 1,
   numberOf: (value) => value as number,
   totalsOf: ([sum]) => [exactOf(sum!), null, 0, 0],
   correct(parts, totals) {
     const sum = notFiniteSumOf(totals) ?? roundedOf(totals[0]);
-    parts[0] = type.kind === "FLOAT" ? corrected(parts[0]!, Math.fround(sum), 1e-6) : corrected(parts[0]!, sum);
+    const right = kind === "FLOAT" ? Math.fround(sum) : sum;
+    parts[0] = corrected(parts[0]!, right, tolerances[kind] * Math.abs(right));
   },
 });
 
@@ -148,7 +149,9 @@ const roundedSum = (type: SqlType): RoundedAccumulator => ({
 function summed(name: string, type: SqlType, result: SumResult): TypedAggregate["make"] {
   return (retracts, changed) => {
     const steps = sumSteps(name, sumAdder(type, changed), result);
-    return inPlace(retracts && isApproximate(type) ? withExactTotals(steps, roundedSum(type), changed) : steps);
+    const { kind } = type;
+    const needsTotals = retracts && (kind === "FLOAT" || kind === "DOUBLE");
+    return inPlace(needsTotals ? withExactTotals(steps, roundedSum(kind), changed) : steps);
   };
 }
 

@@ -1,5 +1,16 @@
 // The aggregate functions for variances and standard deviations. They are computed in DOUBLE, updated with each row, and converted to the type of the argument.
-import { averageShape, bigintType, doubleType, notNull, orNull, rowType, type SqlType } from "../../types/index.ts";
+import type { CountChanged } from "../../expressions/typed.ts";
+import {
+  averageShape,
+  bigintType,
+  doubleType,
+  isInteger,
+  notNull,
+  orNull,
+  rowType,
+  type SqlType,
+  typeText,
+} from "../../types/index.ts";
 import type { Value } from "../../values/value.ts";
 import { numberCaster } from "../cast/numbers.ts";
 import {
@@ -10,7 +21,7 @@ import {
   type TypedAggregate,
 } from "./definition.ts";
 import { exactNegation, exactOf, exactProduct, exactSum, roundedOf } from "./exact-number.ts";
-import { corrected, notFiniteSumOf, type RoundedAccumulator, withExactTotals } from "./exact-totals.ts";
+import { corrected, notFiniteSumOf, type RoundedAccumulator, tolerances, withExactTotals } from "./exact-totals.ts";
 import { onlyNumber } from "./numbers.ts";
 
 const accumulatorType = rowType([
@@ -31,7 +42,7 @@ const resultTypeOf = (type: SqlType): SqlType =>
 function spread(call: AggregateArguments, kind: Spread): TypedAggregate {
   const { type } = onlyNumber(call);
   const make: TypedAggregate["make"] = (retracts, changed) => {
-    const steps = spreadSteps(call.name, type, kind);
+    const steps = spreadSteps(call.name, type, kind, changed);
     return inPlace(retracts ? withExactTotals(steps, roundedSpread(type), changed) : steps);
   };
   return { args: call.args, type: orNull(resultTypeOf(type)), make };
@@ -56,14 +67,30 @@ const roundedSpread = (type: SqlType): RoundedAccumulator => ({
       exactProduct(exactOf(count!), sumOfSquares!),
       exactNegation(exactProduct(sum, sum)),
     );
-    parts[1] = corrected(mean!, roundedOf(sum, count));
-    parts[2] = corrected(squares!, roundedOf(squaresTimesCount, count));
+    const rightMean = roundedOf(sum, count);
+    const rightSquares = roundedOf(squaresTimesCount, count);
+    // The next value's distance from the mean enters the squares, so the mean must be right beside the deviation too.
+    const meanScale = Math.min(Math.abs(rightMean), Math.sqrt(rightSquares / count!));
+    parts[1] = corrected(mean!, rightMean, tolerances.DOUBLE * meanScale);
+    parts[2] = corrected(squares!, rightSquares, tolerances.DOUBLE * rightSquares);
   },
 });
 
-function spreadSteps(name: string, type: SqlType, { isRoot, isSample }: Spread): Steps {
+/** Converts a result to its type, and counts it if more than its fraction is lost. */
+function resultCaster(name: string, type: SqlType, changed?: CountChanged): (number: number) => Value {
+  const cast = numberCaster(doubleType, type)!;
+  const reason = `a result of ${name} does not fit ${typeText(orNull(type))}; CAST its values to DOUBLE`;
+  return (number) => {
+    const result = cast(number) ?? null;
+    const fits = isInteger(type) ? Number(result) === Math.trunc(number) : result !== null;
+    if (!fits) changed?.(reason, `${number}`);
+    return result;
+  };
+}
+
+function spreadSteps(name: string, type: SqlType, { isRoot, isSample }: Spread, changed?: CountChanged): Steps {
   const numberOf = numberCaster(type, doubleType)!;
-  const resultOf = numberCaster(doubleType, resultTypeOf(type))!;
+  const resultOf = resultCaster(name, resultTypeOf(type), changed);
   return {
     name,
     accumulatorType,
@@ -103,7 +130,7 @@ function spreadSteps(name: string, type: SqlType, { isRoot, isSample }: Spread):
       if (divisor <= 0) return null;
       // Rounding errors can have left a sum of squares below 0 in the state of an earlier release.
       const variance = Math.max(squares as number, 0) / divisor;
-      return resultOf(isRoot ? Math.sqrt(variance) : variance) ?? null;
+      return resultOf(isRoot ? Math.sqrt(variance) : variance);
     },
   };
 }

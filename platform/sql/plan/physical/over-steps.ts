@@ -239,6 +239,7 @@ function batchOver(node: OverNode, input: PhysicalNode): PhysicalNode {
   const { calls, orderBy, partitionBy } = node;
   refuseDistinct(node);
   const orderType = orderBy[0] && input.columns[orderBy[0].index]!.type;
+  const frame = node.frame ?? wholeStart;
   return physicalNode({
     ...described(node, input),
     changes: insertsOnly,
@@ -249,9 +250,9 @@ function batchOver(node: OverNode, input: PhysicalNode): PhysicalNode {
         new BatchOver({
           partitionBy,
           order: rowOrder(orderBy, input.columns),
-          frame: unscaledFrameOf(node.frame ?? wholeStart, orderType),
+          frame: unscaledFrameOf(frame, orderType),
           rangeOf: rangeOf(node),
-          aggregates: operator.aggregates(aggregated, true),
+          aggregates: operator.aggregates(aggregated, frame.from > Number.NEGATIVE_INFINITY),
           calls: calls.map((call): number | PlaceFunction =>
             call.kind === "aggregate"
               ? next++

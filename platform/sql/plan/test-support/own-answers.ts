@@ -5,8 +5,12 @@ export const ownAnswers: ReadonlySet<string> = new Set([
   // LISTAGG over HOP: Flink lists the values in the order of a hash table.
   "window-014",
   "window-019",
-  // Flink gives null for the standard deviation of the one row that is left, because of a rounding error.
+  // Flink's means and deviations keep the errors of a retracted NaN or huge number.
+  "aggregate-006",
   "aggregate-018",
+  "aggregate-022",
+  "aggregate-038",
+  "aggregate-042",
   // Flink refuses PATTERN (A | B), and Blumfeld supports it.
   "M2-016",
   // Cases with asynchronous functions, whose results come later and from other threads.
