@@ -135,3 +135,8 @@ test("an interval as the distance of a RANGE over numbers gives a warning, and a
   expect(await warningsOf("INTERVAL '1' SECOND")).toEqual([expect.stringContaining("counts as milliseconds")]);
   expect(await warningsOf("1000")).toEqual([]);
 });
+
+test.each(["-", "+"])("a date after the sign %s is refused with the sign as it was written", async (sign) => {
+  await expect(compute(`${sign}x`, "DATE '2020-01-01'")).rejects.toThrow(`${sign}interval`);
+  await expect(compute(`${sign}x`, "DATE '2020-01-01'")).rejects.not.toThrow(/NEGATE|PLUS/);
+});

@@ -106,3 +106,16 @@ test("only a variance of -1 stands for null", () => {
     [2, 0],
   ]);
 });
+
+const fractionRefusal = (type: string): string =>
+  `SqlValidatorException: Cannot apply 'TIMESTAMPADD' to arguments of type 'TIMESTAMPADD(<INTERVAL DAY>, <${type}>, <DATE>)'`;
+const filterRefusal = "ParseException: Incorrect syntax near the keyword 'FILTER'";
+
+test.each([
+  ["TIMESTAMPADD(DAY, d, x)", fractionRefusal("DOUBLE"), true],
+  ["TIMESTAMPADD(DAY, s, x)", fractionRefusal("STRING"), false],
+  ["JSON_ARRAYAGG(a) FILTER (WHERE b)", filterRefusal, true],
+  ["COUNT(a) FILTER (WHERE b)", filterRefusal, false],
+])("Flink's refusal of %s is excused only for its cause", (text, flinksError, isExcused) => {
+  expect(isAllowed({ text, flinksError } as Parameters<typeof isAllowed>[0])).toBe(isExcused);
+});
