@@ -1,4 +1,4 @@
-// Sums and products of floating point numbers, without any rounding.
+// Sums and products of floating point numbers, without any rounding, and the way back to a DOUBLE.
 
 /** The number `digits` × 2 ^ `exponent`. Checkpoints contain this form. */
 export type ExactNumber = readonly [digits: bigint, exponent: number];
@@ -30,11 +30,16 @@ export const exactProduct = (left: ExactNumber, right: ExactNumber): ExactNumber
 
 export const exactNegation = ([digits, exponent]: ExactNumber): ExactNumber => [-digits, exponent];
 
-/** Divides by a whole number, and rounds to a DOUBLE. The last digit may be wrong. */
-export function roundedOf([digits, exponent]: ExactNumber, divisor = 1): number {
+/** Divides by a whole number. The result has far more digits than a DOUBLE. */
+export const quotientOf = ([digits, exponent]: ExactNumber, divisor: number): ExactNumber => [
+  (digits << 128n) / BigInt(divisor),
+  exponent - 128,
+];
+
+export function roundedOf([digits, exponent]: ExactNumber): number {
   const rounded = Number(digits);
-  if (!Number.isFinite(rounded)) return roundedOf([digits >> 512n, exponent + 512], divisor);
+  if (!Number.isFinite(rounded)) return roundedOf([digits >> 512n, exponent + 512]);
   // The whole power of two may be beyond the range of a DOUBLE although the result is not.
   const half = exponent >> 1;
-  return (rounded / divisor) * 2 ** half * 2 ** (exponent - half);
+  return rounded * 2 ** half * 2 ** (exponent - half);
 }

@@ -1,5 +1,5 @@
 // A retracted value must leave no trace in a sum, mean or variance of floating point numbers.
-import { seededRandom } from "@blumfeld/core/base";
+import { seededRandom, sum } from "@blumfeld/core/base";
 import { expect, test } from "vitest";
 import type { AggregateFunction, TypedExpression } from "../../expressions/typed.ts";
 import { plainEngine } from "../../session/test-support/plain-engine.ts";
@@ -59,9 +59,9 @@ test.each(["SUM", "AVG", "VAR_POP"])("%s is that of the remaining values, howeve
     const gone = Array.from({ length: 4 }, () => extremes[random.below(extremes.length)]!);
     const halves = [0, 2].map((at) => addAll(fn, [gone[at]!, kept[at]!, gone[at + 1]!, kept[at + 1]!]));
     const accumulator = retractAll(fn, gone, fn.merge(halves[0]!, halves[1]!));
-    const sum = kept.reduce((total, number) => total + number);
-    const variance = kept.reduce((total, number) => total + (number - sum / 4) ** 2, 0) / 4;
-    const expected = { SUM: sum, AVG: sum / 4, VAR_POP: variance }[name]!;
+    const total = sum(kept, (number) => number);
+    const variance = sum(kept, (number) => (number - total / 4) ** 2) / 4;
+    const expected = { SUM: total, AVG: total / 4, VAR_POP: variance }[name]!;
     expect((fn.result(accumulator) as number) / expected).toBeCloseTo(1, 10);
   }
 });
@@ -104,6 +104,34 @@ test("a variance is counted if it is too large for its type, but not if it only 
   expect([fn.result(addAll(fn, [0, 3])), reasons]).toEqual([2, []]);
   fn.result(addAll(fn, [0, 100_000]));
   expect(reasons).toEqual(["a result of VAR_POP does not fit INT; CAST its values to DOUBLE"]);
+});
+
+test("a FLOAT variance that becomes infinite is counted", () => {
+  const reasons: string[] = [];
+  const fn = functionOf("VAR_POP", false, reasons, { kind: "FLOAT", nullable: true });
+  expect([fn.result(addAll(fn, [2e38, 3e38])), reasons.length]).toEqual([infinity, 1]);
+});
+
+test.each([1, 2, 3, 6])(
+  "the variance of a moving frame of %i integers is the right one without its fraction",
+  (width) => {
+    const random = seededRandom(width);
+    const numbers = Array.from({ length: 500 }, () => random.below(20));
+    const fn = functionOf("VAR_POP", true, [], intType);
+    const accumulator = addAll(fn, numbers.slice(0, width));
+    for (let from = 1; from + width <= numbers.length; from++) {
+      retractAll(fn, [numbers[from - 1]!], addAll(fn, [numbers[from + width - 1]!], accumulator));
+      const frame = numbers.slice(from, from + width);
+      const scaled = width * sum(frame, (number) => number ** 2) - sum(frame, (number) => number) ** 2;
+      expect(fn.result(accumulator)).toBe(Math.trunc(scaled / width ** 2));
+    }
+  },
+);
+
+test("the variance of equal values is 0 after an update", () => {
+  const fn = functionOf("VAR_POP", true);
+  const accumulator = retractAll(fn, [1e30], addAll(fn, [0.1, 0.1, 0.1, 1e30]));
+  expect(fn.result(addAll(fn, [0.1], accumulator))).toBe(0);
 });
 
 test("a stored NaN without totals is counted at each retraction, until the group is empty", () => {

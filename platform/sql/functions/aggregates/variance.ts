@@ -20,7 +20,7 @@ import {
   type Steps,
   type TypedAggregate,
 } from "./definition.ts";
-import { exactNegation, exactOf, exactProduct, exactSum, roundedOf } from "./exact-number.ts";
+import { exactNegation, exactOf, exactProduct, exactSum, quotientOf, roundedOf } from "./exact-number.ts";
 import { corrected, notFiniteSumOf, type RoundedAccumulator, tolerances, withExactTotals } from "./exact-totals.ts";
 import { onlyNumber } from "./numbers.ts";
 
@@ -67,8 +67,8 @@ const roundedSpread = (type: SqlType): RoundedAccumulator => ({
       exactProduct(exactOf(count!), sumOfSquares!),
       exactNegation(exactProduct(sum, sum)),
     );
-    const rightMean = roundedOf(sum, count);
-    const rightSquares = roundedOf(squaresTimesCount, count);
+    const rightMean = roundedOf(quotientOf(sum, count!));
+    const rightSquares = roundedOf(quotientOf(squaresTimesCount, count!));
     // The next value's distance from the mean enters the squares, so the mean must be right beside the deviation too.
     const meanScale = Math.min(Math.abs(rightMean), Math.sqrt(rightSquares / count!));
     parts[1] = corrected(mean!, rightMean, tolerances.DOUBLE * meanScale);
@@ -76,13 +76,22 @@ const roundedSpread = (type: SqlType): RoundedAccumulator => ({
   },
 });
 
+/** Cuts off the fraction, unless only rounding errors keep the number below the next integer, as in 3.9999999999999982. */
+function wholePartOf(number: number): number {
+  const errorMax = Math.min(10 * tolerances.DOUBLE * number, 0.001);
+  return Math.trunc(number + errorMax);
+}
+
 /** Converts a result to its type, and counts it if more than its fraction is lost. */
 function resultCaster(name: string, type: SqlType, changed?: CountChanged): (number: number) => Value {
   const cast = numberCaster(doubleType, type)!;
   const reason = `a result of ${name} does not fit ${typeText(orNull(type))}; CAST its values to DOUBLE`;
-  return (number) => {
+  const isWhole = isInteger(type);
+  return (computed) => {
+    const number = isWhole ? wholePartOf(computed) : computed;
     const result = cast(number) ?? null;
-    const fits = isInteger(type) ? Number(result) === Math.trunc(number) : result !== null;
+    const hasOverflowed = result === Number.POSITIVE_INFINITY && Number.isFinite(number);
+    const fits = isWhole ? Number(result) === number : result !== null && !hasOverflowed;
     if (!fits) changed?.(reason, `${number}`);
     return result;
   };
@@ -137,8 +146,8 @@ function spreadSteps(name: string, type: SqlType, { isRoot, isSample }: Spread, 
 
 const define = (names: readonly string[], about: string, kind: Spread): AggregateDefinition => ({
   names,
-  forms: [`${names[0]!}([DISTINCT] number)`],
-  about: `${about} It has the type of the numbers.`,
+  forms: names.map((name) => `${name}([DISTINCT] number)`),
+  about: `${about} It is computed in DOUBLE, and converted to the type of the numbers.`,
   type: (call) => spread(call, kind),
 });
 

@@ -16,6 +16,7 @@ import { fetchJava17 } from "../runner/java.ts";
 import { run } from "../runner/process.ts";
 import type { ClientReport } from "../runner/report.ts";
 import { Choices } from "./random/choices.ts";
+import { differsByCutVariances } from "./random/cut-variances.ts";
 import { hasSameEffect } from "./random/effect.ts";
 import { randomExpressions } from "./random/expressions.ts";
 import {
@@ -53,6 +54,7 @@ function differencesOf(answer: Answer): readonly string[] {
   const results = ours.results.map(comparable);
   const { got, wanted } = compare(flinks, { ...ours, results });
   if (isDeepStrictEqual(got, wanted) || hasSameEffect(results[0], flinks)) return [];
+  if (!ours.error && differsByCutVariances(results[0], flinks)) return [];
   const reasons = [ours.error && `ours: ${ours.error.message}`, answer.error && `Flink's: ${answer.error.message}`];
   const why = reasons.filter((reason) => reason).join("; ");
   const text = `${answer.query}: ${JSON.stringify(got)} instead of ${JSON.stringify(wanted)}${why && ` (${why})`}`;
