@@ -3,7 +3,7 @@ import { seededRandom, sum } from "@blumfeld/core/base";
 import { expect, test } from "vitest";
 import type { AggregateFunction, TypedExpression } from "../../expressions/typed.ts";
 import { plainEngine } from "../../session/test-support/plain-engine.ts";
-import { doubleType, intType } from "../../types/index.ts";
+import { bigintType, doubleType, intType } from "../../types/index.ts";
 import type { Value } from "../../values/value.ts";
 import type { AggregateArguments } from "./definition.ts";
 import { numberAggregates } from "./numbers.ts";
@@ -112,6 +112,12 @@ test("a FLOAT variance that becomes infinite is counted", () => {
   expect([fn.result(addAll(fn, [2e38, 3e38])), reasons.length]).toEqual([infinity, 1]);
 });
 
+test("a DECIMAL variance that becomes NULL is counted", () => {
+  const reasons: string[] = [];
+  const fn = functionOf("VAR_POP", false, reasons, { kind: "DECIMAL", precision: 38, scale: 0, nullable: true });
+  expect([fn.result(fn.add(addAll(fn, [0]), [10n ** 30n])), reasons.length]).toEqual([null, 1]);
+});
+
 test.each([1, 2, 3, 6])(
   "the variance of a moving frame of %i integers is the right one without its fraction",
   (width) => {
@@ -132,6 +138,19 @@ test("the variance of equal values is 0 after an update", () => {
   const fn = functionOf("VAR_POP", true);
   const accumulator = retractAll(fn, [1e30], addAll(fn, [0.1, 0.1, 0.1, 1e30]));
   expect(fn.result(addAll(fn, [0.1], accumulator))).toBe(0);
+});
+
+test("a retracted NULL changes nothing, and a merged infinity stays until it is retracted", () => {
+  const fn = functionOf("SUM", true, [], { kind: "FLOAT", nullable: true });
+  const accumulator = fn.merge(addAll(fn, [1, 2]), fn.add(addAll(fn, [-infinity]), [null]));
+  expect(fn.result(retractAll(fn, [1], fn.retract!(accumulator, [null])))).toBe(-infinity);
+  expect(fn.result(retractAll(fn, [-infinity], accumulator))).toBe(2);
+});
+
+test("a sum of integers stays exact after a retraction", () => {
+  const fn = functionOf("SUM", true, [], bigintType);
+  const accumulator = fn.add(addAll(fn, [7]), [2n ** 60n + 1n]);
+  expect(fn.retract!(accumulator, [7])).toEqual([2n ** 60n + 1n, 1]);
 });
 
 test("a stored NaN without totals is counted at each retraction, until the group is empty", () => {
