@@ -244,12 +244,14 @@ test("a broker that dies at any step of a copy loses nothing, and leaves nothing
 
 test("whatever of the storage's answers are errors, a reader gets what retention left", async () => {
   const remote = new MemoryDisk();
-  const { below } = seededRandom(11);
+  const { below } = seededRandom(5);
   const hindered = new HinderedStorage(remote, "/remote");
   const on = await start(remote, { remoteStorage: () => hindered });
   on.createTopic("t", [[1]]);
+  // The number of the storage's calls depends on timing. It must not decide which records are deleted.
+  const refusals = seededRandom(12);
   hindered.before = () => {
-    if (below(3) === 0) throw new RemoteStorageError("refused");
+    if (refusals.below(3) === 0) throw new RemoteStorageError("refused");
   };
   const log = on.log(1, "t");
   const client = await on.client(1);
@@ -264,6 +266,7 @@ test("whatever of the storage's answers are errors, a reader gets what retention
       log.deleteRecordsBefore((log.logStartOffset + below(log.highWatermark - log.logStartOffset + 1)) as never);
     expect(await readAll(on, client, log.logStartOffset)).toEqual(range(log.logStartOffset, log.logEndOffset));
   }
+  expect(log.logEndOffset - log.logStartOffset, "the records that are left for retention").toBeGreaterThan(60);
   hindered.before = () => {};
   await untilLocal(on, 1);
   await until("broken copies are deleted", () => isTidy(on, remote));
