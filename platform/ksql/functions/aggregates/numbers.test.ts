@@ -61,6 +61,48 @@ describe("the limits of numbers", () => {
     expect(call.resultOf(rowsOf(greatest, 1))).toBe(least);
     expect(call.fn.merge(greatest, 1)).toBe(least);
     expect(call.fn.retract!(least, [1])).toBe(greatest);
+    const report = expect.stringContaining(`does not fit ${type}, and has wrapped around`);
+    expect(call.reported).toEqual([report, report, report]);
+  });
+
+  it.each([
+    ["AVG(x)", "INT", [2e9, 2e9]],
+    ["STDDEV_SAMPLE(x)", "INT", [2e9, 2e9, 2e9]],
+    ["STDDEV_SAMPLE(x)", "BIGINT", [2n ** 62n + 1n, -(2n ** 62n)]],
+    ["SUM_LIST(ARRAY[x])", "INT", [[2e9, 2e9]]],
+  ])("reports it if %s of %s is wrong after an overflow", (text, type, values) => {
+    const call = new AggregateCall(text, type);
+    call.resultOf(rowsOf(...values));
+    expect(call.reported).toEqual([expect.stringContaining(`does not fit ${type}`)]);
+  });
+
+  describe.each(["SUM(x)", "AVG(x)", "STDDEV_SAMPLE(x)", "CORRELATION(x, y)"])("%s of a table", (text) => {
+    const reportsAfter = (values: readonly number[], retracted: readonly number[]): readonly string[] => {
+      const call = new AggregateCall(text, "DOUBLE");
+      const state = call.stateOf(values.map((value, index) => [value, index]));
+      expect(call.reported).toEqual([]);
+      retracted.reduce((rest, value) => call.fn.retract!(rest, [value, values.indexOf(value)]), state);
+      return call.reported;
+    };
+
+    it.each([Number.NaN, Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY, 1e20, -1e200])(
+      "reports that the value %d has left an error",
+      (value) => expect(reportsAfter([1, value, 2], [value])).toContainEqual(expect.stringContaining("may stay wrong")),
+    );
+
+    it("does not report a group that becomes empty, or huge values among their like", () => {
+      expect(reportsAfter([0.1, 0.2, 12_345.67], [12_345.67, 0.1, 0.2])).toEqual([]);
+      expect(reportsAfter([1e20, 2e20, 4e20], [4e20])).toEqual([]);
+    });
+  });
+
+  it.each([
+    ["INT", [2 ** 31 - 2, 1, -(2 ** 31), -(2 ** 31) + 1]],
+    ["BIGINT", [2 ** 53 - 1, 2, -2, 2n ** 62n, -(2n ** 62n)]],
+  ])("does not report a sum that fits %s", (type, values) => {
+    const call = new AggregateCall("SUM(x)", type);
+    call.resultOf(rowsOf(...values));
+    expect(call.reported).toEqual([]);
   });
 
   it("keeps all digits of a BIGINT", () => {

@@ -1,26 +1,12 @@
 // Aggregates that count and add. All of them can take a row back.
-import { addWhole, multiplyWhole, subtractWhole, wrapLong } from "@blumfeld/sql/kernels";
+import { addWhole, multiplyWhole, subtractWhole } from "@blumfeld/sql/kernels";
 import type { Row, Value, Whole } from "@blumfeld/sql/values";
 import { bigintType, doubleType, intType, type SqlType, structType } from "../../base/types.ts";
-import { type Aggregator, aggregate, aggregating } from "../base/definition.ts";
+import { type AggregateCall, type Aggregator, aggregate, aggregating } from "../base/definition.ts";
 import { anyDecimal, anyType, arrayOf } from "../base/signature.ts";
-import { checkedDecimal, wrapInt } from "../values/numbers.ts";
+import { adderOf, doubleAdder, integerFitter } from "./adders.ts";
 
 const plainNumbers = [intType, bigintType, doubleType];
-
-/** Adds `value` to `sum` if the sign is 1, and subtracts it if it is −1. */
-type Adder = (sum: Whole, value: Whole, sign: number) => Whole;
-
-/**
- * Returns the function that adds a value to a sum, or subtracts it if `sign` is -1. Integers wrap around, and a DECIMAL
- * that overflows throws.
- */
-function adderOf(type: SqlType): Adder {
-  if (type.kind === "DOUBLE") return (sum, value, sign) => (sum as number) + (value as number) * sign;
-  const fit =
-    type.kind === "DECIMAL" ? (sum: Whole) => checkedDecimal(sum, type) : type.kind === "INT" ? wrapInt : wrapLong;
-  return (sum, value, sign) => fit(sign > 0 ? addWhole(sum, value) : subtractWhole(sum, value));
-}
 
 interface Reversible<State extends Value> {
   readonly type: SqlType;
@@ -53,8 +39,8 @@ const count: Aggregator = {
 };
 
 /** Implements SUM or, with `isOfLists`, SUM_LIST. */
-function sumAggregator(type: SqlType, isOfLists: boolean): Aggregator {
-  const add = adderOf(type);
+function sumAggregator({ context, result: type }: AggregateCall, isOfLists: boolean): Aggregator {
+  const add = adderOf(type, context);
   const totalOf = (list: Row) => list.reduce<Whole>((total, each) => add(total, (each ?? 0) as Whole, 1), 0);
   return reversible<Whole>({
     type,
@@ -69,8 +55,8 @@ const stateType = (fields: Record<string, SqlType>): SqlType =>
   structType(Object.entries(fields).map(([name, type]) => ({ name, type })));
 
 /** Implements AVG. The state is the sum and the count, so that a row can be taken back. */
-function average(type: SqlType): Aggregator {
-  const add = adderOf(type);
+function average(type: SqlType, { context }: AggregateCall): Aggregator {
+  const add = adderOf(type, context);
   return reversible<readonly [sum: Whole, count: number]>({
     type: stateType({ SUM: type, COUNT: bigintType }),
     empty: [0, 0],
@@ -85,13 +71,15 @@ function average(type: SqlType): Aggregator {
  * mean, updated as by Youngs and Cramer. The state is the sum, the count and M2. `sign` is 1 to add a row, and -1 to
  * take it back.
  */
-function variance(type: SqlType, finish: (variance: number) => number): Aggregator {
-  const add = adderOf(type);
+function variance(type: SqlType, { context }: AggregateCall, finish: (variance: number) => number): Aggregator {
+  const add = adderOf(type, context);
+  const addSquare = doubleAdder(context);
+  const fitBigint = integerFitter("BIGINT", context);
   // This is the value's distance from the mean, times the number of rows. For integers it needs no rounding.
   const distance = (value: Whole, total: Whole, rows: number): number =>
     type.kind === "DOUBLE"
       ? (value as number) * (rows + 1) - ((total as number) + (value as number))
-      : Number(wrapLong(subtractWhole(multiplyWhole(value, rows), total)));
+      : Number(fitBigint(subtractWhole(multiplyWhole(value, rows), total)));
   return reversible<readonly [sum: Whole, count: number, m2: number]>({
     type: stateType({ SUM: type, COUNT: bigintType, M2: doubleType }),
     empty: [0, 0, 0],
@@ -99,7 +87,8 @@ function variance(type: SqlType, finish: (variance: number) => number): Aggregat
       // M2 changes by the squared distance, divided by the product of the numbers of rows before and after the change.
       const pairs = rows * (rows + sign);
       const step = pairs === 0 ? 0 : distance(args[0] as Whole, total, rows) ** 2 / pairs;
-      return [add(total, args[0] as Whole, sign), rows + sign, rows + sign < 2 ? 0 : Math.max(0, m2 + sign * step)];
+      const squares = rows + sign < 2 ? 0 : Math.max(0, addSquare(m2, step, sign));
+      return [add(total, args[0] as Whole, sign), rows + sign, squares];
     },
     merge([total, rows, m2], [otherTotal, otherRows, otherM2]) {
       // M2 of the whole is that of both parts, plus a term for the gap between their means.
@@ -112,33 +101,36 @@ function variance(type: SqlType, finish: (variance: number) => number): Aggregat
 }
 
 /** Implements CORRELATION, Pearson's coefficient. The state has the sums of x, y, x², y² and xy, and the count. */
-const correlation = reversible<readonly number[]>({
-  type: stateType({
-    X_SUM: doubleType,
-    Y_SUM: doubleType,
-    X_SQUARED_SUM: doubleType,
-    Y_SQUARED_SUM: doubleType,
-    XY_SUM: doubleType,
-    COUNT: bigintType,
-  }),
-  empty: [0, 0, 0, 0, 0, 0],
-  /** Adds a pair to the sums of x, y, x², y² and xy and to the count, or takes it back if `sign` is -1. */
-  change(state, args, sign) {
-    if (args[1] === null) return state;
-    const x = Number(args[0]);
-    const y = Number(args[1]);
-    return [x, y, x * x, y * y, x * y, 1].map((term, index) => state[index]! + sign * term);
-  },
-  merge: (one, other) => one.map((term, index) => term + other[index]!),
-  result(state) {
-    const [x, y, xx, yy, xy, rows] = state as [number, number, number, number, number, number];
-    return rows < 2 ? Number.NaN : (rows * xy - x * y) / Math.sqrt((rows * xx - x * x) * (rows * yy - y * y));
-  },
-});
+function correlation({ context }: AggregateCall): Aggregator {
+  const add = doubleAdder(context);
+  return reversible<readonly number[]>({
+    type: stateType({
+      X_SUM: doubleType,
+      Y_SUM: doubleType,
+      X_SQUARED_SUM: doubleType,
+      Y_SQUARED_SUM: doubleType,
+      XY_SUM: doubleType,
+      COUNT: bigintType,
+    }),
+    empty: [0, 0, 0, 0, 0, 0],
+    /** Adds a pair to the sums of x, y, x², y² and xy and to the count, or takes it back if `sign` is -1. */
+    change(state, args, sign) {
+      if (args[1] === null) return state;
+      const x = Number(args[0]);
+      const y = Number(args[1]);
+      return [x, y, x * x, y * y, x * y, 1].map((term, index) => add(state[index]!, term, sign));
+    },
+    merge: (one, other) => one.map((term, index) => term + other[index]!),
+    result(state) {
+      const [x, y, xx, yy, xy, rows] = state as [number, number, number, number, number, number];
+      return rows < 2 ? Number.NaN : (rows * xy - x * y) / Math.sqrt((rows * xx - x * x) * (rows * yy - y * y));
+    },
+  });
+}
 
 /** Declares an overload for each of INT, BIGINT and DOUBLE, all of which return a DOUBLE. */
-const ofNumbers = (make: (type: SqlType) => Aggregator) =>
-  plainNumbers.map((type) => aggregating({ value: type }, doubleType, () => make(type)));
+const ofNumbers = (make: (type: SqlType, call: AggregateCall) => Aggregator) =>
+  plainNumbers.map((type) => aggregating({ value: type }, doubleType, (call) => make(type, call)));
 
 export const numberAggregates = [
   aggregate(
@@ -150,28 +142,28 @@ export const numberAggregates = [
     "SUM",
     "The sum, starting at 0. Integers wrap around; a DECIMAL that overflows fails the query. Works on tables.",
     ...[...plainNumbers, anyDecimal].map((type) =>
-      aggregating({ value: type }, type, ({ result }) => sumAggregator(result, false)),
+      aggregating({ value: type }, type, (call) => sumAggregator(call, false)),
     ),
   ),
   aggregate(
     "SUM_LIST",
     "The sum of the elements of all arrays. Works on tables.",
-    ...plainNumbers.map((type) => aggregating({ values: arrayOf(type) }, type, () => sumAggregator(type, true))),
+    ...plainNumbers.map((type) => aggregating({ values: arrayOf(type) }, type, (call) => sumAggregator(call, true))),
   ),
   aggregate("AVG", "The mean, or 0 if all values are null. Works on tables.", ...ofNumbers(average)),
   aggregate(
     "STDDEV_SAMPLE",
     "The standard deviation of a sample, or 0 for fewer than two values. Works on tables.",
-    ...ofNumbers((type) => variance(type, Math.sqrt)),
+    ...ofNumbers((type, call) => variance(type, call, Math.sqrt)),
   ),
   aggregate(
     "STDDEV_SAMP",
     "Despite its name, the variance of a sample, as in ksqlDB. STDDEV_SAMPLE is its square root. Works on tables.",
-    ...ofNumbers((type) => variance(type, (value) => value)),
+    ...ofNumbers((type, call) => variance(type, call, (value) => value)),
   ),
   aggregate(
     "CORRELATION",
     "Pearson's coefficient of the pairs without a null, or NaN for fewer than two. Works on tables.",
-    ...plainNumbers.map((type) => aggregating({ x: type, y: type }, doubleType, () => correlation)),
+    ...plainNumbers.map((type) => aggregating({ x: type, y: type }, doubleType, correlation)),
   ),
 ];
