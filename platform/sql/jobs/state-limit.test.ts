@@ -53,19 +53,46 @@ test("garbage stops no job", () => {
   expect([stopped, bytes.collections]).toEqual([[], 1]);
 });
 
-test("the garbage of a steady job causes only one collection", () => {
-  let usedBytes = 850;
+/** A job whose young garbage fills the heap to 850 bytes before each check. */
+function jobWithGarbage(oldBytes: number, size: number) {
+  const live = { oldBytes, size };
+  let usedBytes = 0;
   const collect = vi.fn(() => {
-    usedBytes = 550;
+    usedBytes = live.oldBytes;
   });
-  const heap = new SharedHeap({ bytesMax: 1000, usedBytes: () => usedBytes, oldBytes: () => 550, collect });
-  const user = { dueBytes: 0, measureHeap: () => 500, onHeapFull: vi.fn() };
+  const heap = new SharedHeap({ bytesMax: 1000, usedBytes: () => usedBytes, oldBytes: () => live.oldBytes, collect });
+  const user = { dueBytes: 0, measureHeap: () => live.size, onHeapFull: vi.fn() };
+  const collectionsAfter = (change: Partial<typeof live>): number => {
+    Object.assign(live, change);
+    for (let round = 0; round < 3; round++) {
+      usedBytes = 850;
+      heap.check(user);
+    }
+    return collect.mock.calls.length;
+  };
   heap.enter(user);
-  for (let round = 0; round < 3; round++) {
-    usedBytes = 850;
-    heap.check(user);
-  }
-  expect([collect.mock.calls.length, user.onHeapFull.mock.calls.length]).toEqual([1, 0]);
+  return { collectionsAfter, user };
+}
+
+test.each([
+  [550, 500],
+  [550, 30],
+  [650, 600],
+])("beside %i old bytes, the garbage of a job of %i bytes is collected again only if it grows", (oldBytes, size) => {
+  const { collectionsAfter, user } = jobWithGarbage(oldBytes, size);
+  expect(collectionsAfter({})).toBe(1);
+  expect(collectionsAfter({ size: size + 4 })).toBe(1);
+  expect(collectionsAfter({ size: size + 5 })).toBe(2);
+  // The growth counts from the smallest size.
+  expect(collectionsAfter({ size: size - 5 })).toBe(2);
+  expect(collectionsAfter({ size })).toBe(3);
+  expect(user.onHeapFull).not.toHaveBeenCalled();
+});
+
+test("a job that has fitted is stopped when old objects fill the heap", () => {
+  const { collectionsAfter, user } = jobWithGarbage(650, 600);
+  expect([collectionsAfter({}), collectionsAfter({ oldBytes: 750 })]).toEqual([1, 2]);
+  expect(user.onHeapFull).toHaveBeenCalledOnce();
 });
 
 test("a job is stopped if its young objects would overflow the heap when they grow old", () => {

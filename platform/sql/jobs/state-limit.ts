@@ -1,5 +1,6 @@
 // Keeps jobs from overflowing the heap that they share, which would end the whole process. The heap is measured, so what
 // the rest of the process needs counts too. The growth of the jobs' estimates decides whether one must stop, and which.
+import { sum } from "@blumfeld/core/base";
 import { type Heap, systemHeap } from "@blumfeld/host/process";
 import { causeAmong, type HeapShare, suspectAmong } from "./heap-blame.ts";
 
@@ -37,10 +38,14 @@ const proofShare = 0.02;
 const unpausedShareMax = 0.01;
 /** The heap should gain at most this share between two checks, because a suspect is stopped only after several checks. */
 const uncheckedShareMax = 0.01;
+/** After a collection has found room, young objects cause another one only if the jobs have grown by this share. */
+const recollectedShareMin = 0.005;
 /** The share of the heap for the records that could be on disk as well, of all jobs together. */
 const cacheShare = 0.35;
 /** What one job may cache while the heap is above `watchedShare`: others need the room, or the estimates are too low. */
 const tightCacheShare = 0.02;
+
+const bytesOf = (shares: readonly HeapShare[]): number => sum(shares, ({ bytes }) => bytes);
 
 export class SharedHeap {
   readonly heap: Heap;
@@ -58,6 +63,8 @@ export class SharedHeap {
   #wasBelowWatched = false;
   /** What a collection has left in the full heap; null if the heap has had room since. */
   #fullBytes: number | null = null;
+  /** The least size of all jobs since a collection has found room in the heap; null if the last one has found none. */
+  #fittingBytes: number | null = null;
 
   constructor(heap: Heap) {
     this.heap = heap;
@@ -71,6 +78,7 @@ export class SharedHeap {
   leave(user: HeapUser): void {
     this.#users.delete(user);
     this.#ending.delete(user);
+    this.#fittingBytes = null;
     this.#cachedBytes -= this.#caches.get(user) ?? 0;
     this.#caches.delete(user);
     if (this.#ending.size === 0) for (const wake of this.#onEnded.splice(0)) wake();
@@ -112,25 +120,37 @@ export class SharedHeap {
     const shares = (isWaiting ? [growing] : [...this.#users.keys()]).map((user) =>
       this.#shareOf(user, user === growing && dueShare > 0 ? user.dueBytes : 0),
     );
+    if (!isWaiting && dueShare === 0 && this.#isKnownToFit(shares)) return;
     const cause = causeAmong(shares, causeShareMin * heap.bytesMax);
     if (cause !== undefined) {
-      heap.collect();
+      this.#collect(shares);
       if (this.#isAbove((isWaiting ? collectedShare : fullShare) - dueShare)) this.#stop(cause.user);
-      // It was only garbage. Otherwise a steady job would cause a full collection whenever the young objects are many.
-      else if (!this.#isAbove(watchedShare)) this.#noteSizes();
     } else {
       const suspect = suspectAmong(shares, suspectShareMin * heap.bytesMax, this.#isAbove(lastShare));
-      if (suspect !== undefined) this.#examine(suspect.user);
+      if (suspect !== undefined) this.#examine(suspect.user, shares);
     }
   }
 
+  /** Without this exception, a steady job would cause a full collection whenever the young objects are many. */
+  #isKnownToFit(shares: readonly HeapShare[]): boolean {
+    if (this.#fittingBytes === null || this.#isAbove(fullShare)) return false;
+    const bytes = bytesOf(shares);
+    this.#fittingBytes = Math.min(this.#fittingBytes, bytes);
+    return bytes - this.#fittingBytes < recollectedShareMin * this.heap.bytesMax;
+  }
+
+  #collect(shares: readonly HeapShare[]): void {
+    this.heap.collect();
+    this.#fittingBytes = this.#isAbove(fullShare) ? null : bytesOf(shares);
+  }
+
   /** Something that is no job may have filled the heap, so a suspect is stopped only if the two go on growing together. */
-  #examine(suspect: HeapUser): void {
+  #examine(suspect: HeapUser, shares: readonly HeapShare[]): void {
     const { heap } = this;
     const share = this.#fullBytes === null ? fullShare : this.#fullBytes / heap.bytesMax + proofShare;
     // A full heap has no room for its young objects, so these count before they have grown old.
     if (heap.usedBytes() <= share * heap.bytesMax) return;
-    heap.collect();
+    this.#collect(shares);
     if (!this.#isAbove(fullShare)) return;
     // A part of the gain is always garbage. Each collection that decides nothing brings V8 closer to giving up.
     if (this.#fullBytes !== null && this.#isAbove(share - proofShare / 2)) return this.#stop(suspect);
