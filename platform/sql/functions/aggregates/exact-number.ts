@@ -3,8 +3,6 @@
 /** The number `digits` × 2 ^ `exponent`. Checkpoints contain this form. */
 export type ExactNumber = readonly [digits: bigint, exponent: number];
 
-export const exactZero: ExactNumber = [0n, 0];
-
 /** The number must be finite. */
 export function exactOf(number: number): ExactNumber {
   let digits = number;
@@ -30,7 +28,7 @@ export const exactProduct = (left: ExactNumber, right: ExactNumber): ExactNumber
 
 export const exactNegation = ([digits, exponent]: ExactNumber): ExactNumber => [-digits, exponent];
 
-/** Divides by a whole number. The result has far more digits than a DOUBLE. */
+/** Divides by an integer. The result has far more digits than a DOUBLE. */
 export const quotientOf = ([digits, exponent]: ExactNumber, divisor: number): ExactNumber => [
   (digits << 128n) / BigInt(divisor),
   exponent - 128,

@@ -54,12 +54,15 @@ function withNumber([sum, sumOfSquares, highCount, lowCount]: Totals, number: nu
   ];
 }
 
-const merged = (one: Totals, other: Totals): Totals => [
-  exactSum(one[0], other[0]),
-  one[1] && exactSum(one[1], other[1]!),
-  one[2] + other[2],
-  one[3] + other[3],
-];
+function merged([sum, sumOfSquares, highCount, lowCount]: Totals, other: Totals): Totals {
+  const [otherSum, otherSumOfSquares, otherHighCount, otherLowCount] = other;
+  return [
+    exactSum(sum, otherSum),
+    sumOfSquares && exactSum(sumOfSquares, otherSumOfSquares!),
+    highCount + otherHighCount,
+    lowCount + otherLowCount,
+  ];
+}
 
 /**
  * Stores two more parts after the rounded ones: the totals, and a copy of the rounded parts. Earlier releases change

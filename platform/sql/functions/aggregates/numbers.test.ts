@@ -134,6 +134,16 @@ test.each([1, 2, 3, 6])(
   },
 );
 
+test.each([
+  // 275807² is 2 × 195025² − 1.
+  ["STDDEV_SAMP", [0, 275_807], 195_024],
+  ["STDDEV_SAMP", [0, 1_607_521], 1_136_688],
+  ["STDDEV_POP", [0, 390_050], 195_025],
+])("%s of the integers %j is %i", (name, numbers, expected) => {
+  const fn = functionOf(name, false, [], intType);
+  expect(fn.result(addAll(fn, numbers))).toBe(expected);
+});
+
 test("the variance of equal values is 0 after an update", () => {
   const fn = functionOf("VAR_POP", true);
   const accumulator = retractAll(fn, [1e30], addAll(fn, [0.1, 0.1, 0.1, 1e30]));

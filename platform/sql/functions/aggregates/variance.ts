@@ -76,10 +76,13 @@ const roundedSpread = (type: SqlType): RoundedAccumulator => ({
   },
 });
 
-/** Cuts off the fraction, unless only rounding errors keep the number below the next integer, as in 3.9999999999999982. */
-function wholePartOf(number: number): number {
-  const errorMax = Math.min(10 * tolerances.DOUBLE * number, 0.001);
-  return Math.trunc(number + errorMax);
+/**
+ * Cuts the fraction off a variance of integers, unless only rounding errors keep it below the next integer, as in
+ * 3.9999999999999982. The exact variance is a multiple of 1 / `denominator`, so a smaller gap is such an error.
+ */
+function wholePartOf(variance: number, denominator: number): number {
+  const errorOfLastDigits = Math.min(1e-14 * variance, 0.001);
+  return Math.trunc(variance + Math.max(0.5 / denominator, errorOfLastDigits));
 }
 
 /** Converts a result to its type, and counts it if more than its fraction is lost. */
@@ -88,7 +91,7 @@ function resultCaster(name: string, type: SqlType, changed?: CountChanged): (num
   const reason = `a result of ${name} does not fit ${typeText(orNull(type))}; CAST its values to DOUBLE`;
   const isWhole = isInteger(type);
   return (computed) => {
-    const number = isWhole ? wholePartOf(computed) : computed;
+    const number = isWhole ? Math.trunc(computed) : computed;
     const result = cast(number) ?? null;
     const hasOverflowed = result === Number.POSITIVE_INFINITY && Number.isFinite(number);
     const fits = isWhole ? Number(result) === number : result !== null && !hasOverflowed;
@@ -100,6 +103,7 @@ function resultCaster(name: string, type: SqlType, changed?: CountChanged): (num
 function spreadSteps(name: string, type: SqlType, { isRoot, isSample }: Spread, changed?: CountChanged): Steps {
   const numberOf = numberCaster(type, doubleType)!;
   const resultOf = resultCaster(name, resultTypeOf(type), changed);
+  const isWhole = isInteger(type);
   return {
     name,
     accumulatorType,
@@ -138,7 +142,8 @@ function spreadSteps(name: string, type: SqlType, { isRoot, isSample }: Spread, 
       const divisor = (count as number) - (isSample ? 1 : 0);
       if (divisor <= 0) return null;
       // Rounding errors can have left a sum of squares below 0 in the state of an earlier release.
-      const variance = Math.max(squares as number, 0) / divisor;
+      const computed = Math.max(squares as number, 0) / divisor;
+      const variance = isWhole ? wholePartOf(computed, (count as number) * divisor) : computed;
       return resultOf(isRoot ? Math.sqrt(variance) : variance);
     },
   };

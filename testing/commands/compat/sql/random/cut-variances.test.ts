@@ -26,3 +26,12 @@ test.each([
 ])("Flink's row (%i, %i) instead of (6, 4) is excused: %s", (greatest, variance, isExcused) => {
   expect(differsByCutVariances(answerWith(6, 4), answerWith(greatest, variance))).toBe(isExcused);
 });
+
+test("a null that does not stand for 0 is not excused", () => {
+  const inserting = (variance: number | null): GoldenCase => ({
+    ...answerWith(6, 0),
+    changelog: [[0, "+I", 6, variance]] as ChangeItem[],
+  });
+  expect(differsByCutVariances(inserting(1), inserting(0))).toBe(true);
+  expect(differsByCutVariances(inserting(1), inserting(null))).toBe(false);
+});

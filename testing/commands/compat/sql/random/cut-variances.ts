@@ -32,10 +32,12 @@ export function differsByCutVariances(ours: GoldenAnswer | undefined, flinks: Go
   const names = [...calls].map(([, name]) => name);
   if (names.length === 0) return false;
   const isVariance = (flinks.schema ?? []).map(([name]) => names.includes(name));
+  // In a changelog that withdraws rows, `withoutZeroVariances` has replaced each 0 with null.
+  const isNullZero = flinks.changelog?.some(([, kind]) => kind.startsWith("-")) === true;
+  const isCut = (own: PlainJson, cut: PlainJson): boolean =>
+    own !== null && (cut !== null || isNullZero) && Number(own) === Number(cut) + 1;
   const isLike = (own: Row, row: Row): boolean =>
-    own.every(
-      (value, at) => isDeepStrictEqual(value, row[at]) || (isVariance[at] && Number(value) === Number(row[at]) + 1),
-    );
+    own.every((value, at) => isDeepStrictEqual(value, row[at]) || (isVariance[at] && isCut(value, row[at]!)));
   const areLike = (ownRows: readonly Row[], rows: readonly Row[]): boolean => {
     const left = [...rows];
     const unequal = ownRows.filter((own) => !removeFirst(left, (row) => isDeepStrictEqual(own, row)));
