@@ -63,6 +63,8 @@ export const longRuns: readonly LongRun[] = [
     name: "older-node",
     folders: ["host"],
     sources: ["testing/commands/ci/on-node.ts"],
+    // Vitest starts workers for all cores, and several such runs at once starve the tests that have deadlines.
+    isAlone: true,
     isForRelease: true,
     full: [20, 22, 24].map((major) => onNode(major, `${ofNode} ${overSockets}`)).join(" && "),
     slice: onNode(20, `${ofNode} ${overSockets}`),
