@@ -4,7 +4,8 @@
 export type ExactNumber = readonly [digits: bigint, exponent: number];
 
 /** The number must be finite. */
-export function exactOf(number: number): ExactNumber {
+export function exactOf(number: number | bigint): ExactNumber {
+  if (typeof number === "bigint") return [number, 0];
   let digits = number;
   let exponent = 0;
   while (!Number.isInteger(digits)) {

@@ -20,10 +20,12 @@ export type Totals = readonly [
 export interface RoundedAccumulator {
   readonly partCount: number;
   readonly countIndex: number;
-  numberOf(value: Value): number;
+  numberOf(value: Value): number | bigint;
   /** Returns the totals of values that would give these parts, which are all finite. */
   totalsOf(parts: readonly number[]): Totals;
   correct(parts: number[], totals: Totals): void;
+  /** Without this method, the result is computed from the rounded parts. */
+  exactResult?(count: number, totals: Totals): Value;
 }
 
 /** The fraction by which a rounded number may be wrong. */
@@ -41,8 +43,8 @@ export function notFiniteSumOf([, , highCount, lowCount]: Totals): number | null
   return lowCount > 0 ? Number.NEGATIVE_INFINITY : null;
 }
 
-function withNumber([sum, sumOfSquares, highCount, lowCount]: Totals, number: number, sign: 1 | -1): Totals {
-  if (!Number.isFinite(number))
+function withNumber([sum, sumOfSquares, highCount, lowCount]: Totals, number: number | bigint, sign: 1 | -1): Totals {
+  if (typeof number === "number" && !Number.isFinite(number))
     return [sum, sumOfSquares, highCount + (number < 0 ? 0 : sign), lowCount + (number > 0 ? 0 : sign)];
   const exact = exactOf(number);
   const signed = sign > 0 ? exact : exactNegation(exact);
@@ -69,7 +71,7 @@ function merged([sum, sumOfSquares, highCount, lowCount]: Totals, other: Totals)
  * only the rounded parts, so a copy that differs shows that the totals are outdated.
  */
 export function withExactTotals(steps: Steps, accumulator: RoundedAccumulator, changed?: CountChanged): Steps {
-  const { countIndex, numberOf, partCount } = accumulator;
+  const { countIndex, exactResult, numberOf, partCount } = accumulator;
   /** Null if an earlier release has left parts that are not finite, from which no totals follow. */
   const load = (parts: Parts): Totals | null => {
     const copy = parts[partCount + 1] as readonly number[] | undefined;
@@ -109,6 +111,10 @@ export function withExactTotals(steps: Steps, accumulator: RoundedAccumulator, c
       const others = load(other);
       steps.merge(parts, other);
       store(parts, own && others && merged(own, others));
+    },
+    result(parts) {
+      const totals = exactResult && load(parts);
+      return totals ? exactResult(parts[countIndex] as number, totals) : steps.result(parts);
     },
   };
 }

@@ -1,13 +1,9 @@
 // A retracted value must leave no trace in a sum, mean or variance of floating point numbers.
 import { seededRandom, sum } from "@blumfeld/core/base";
 import { expect, test } from "vitest";
-import type { AggregateFunction, TypedExpression } from "../../expressions/typed.ts";
 import { plainEngine } from "../../session/test-support/plain-engine.ts";
-import { bigintType, doubleType, intType } from "../../types/index.ts";
-import type { Value } from "../../values/value.ts";
-import type { AggregateArguments } from "./definition.ts";
-import { numberAggregates } from "./numbers.ts";
-import { varianceAggregates } from "./variance.ts";
+import { bigintType, intType } from "../../types/index.ts";
+import { addAll, functionOf, retractAll } from "./test-support/number-aggregates.ts";
 
 async function lastValueOf(query: string): Promise<unknown> {
   const engine = plainEngine();
@@ -32,20 +28,6 @@ test.each(["FLOAT", "DOUBLE"].flatMap((type) => ["NaN", "-Infinity", "1E30"].map
     expect(await lastValueOf(`SELECT ARRAY[SUM(x), AVG(x), VAR_POP(x)] FROM ${latest}`)).toEqual([4, 2, 1]);
   },
 );
-
-function functionOf(name: string, retracts: boolean, reasons: string[] = [], type = doubleType): AggregateFunction {
-  const definition = [...numberAggregates, ...varianceAggregates].find(({ names }) => names.includes(name))!;
-  const args = [{ type } as TypedExpression];
-  return definition
-    .type({ name, args } as unknown as AggregateArguments)
-    .make(retracts, (reason) => reasons.push(reason));
-}
-
-const addAll = (fn: AggregateFunction, numbers: readonly number[], accumulator = fn.create()): Value =>
-  numbers.reduce<Value>((sofar, number) => fn.add(sofar, [number]), accumulator);
-
-const retractAll = (fn: AggregateFunction, numbers: readonly number[], accumulator: Value): Value =>
-  numbers.reduce<Value>((sofar, number) => fn.retract!(sofar, [number]), accumulator);
 
 const { MAX_VALUE, MIN_VALUE, NaN: notANumber, POSITIVE_INFINITY: infinity } = Number;
 const extremes = [MAX_VALUE, -MAX_VALUE, MIN_VALUE, 1e100, -1e30, 1e15, 1e-200, notANumber, infinity, -infinity];
@@ -133,16 +115,6 @@ test.each([1, 2, 3, 6])(
     }
   },
 );
-
-test.each([
-  // 275807² is 2 × 195025² − 1.
-  ["STDDEV_SAMP", [0, 275_807], 195_024],
-  ["STDDEV_SAMP", [0, 1_607_521], 1_136_688],
-  ["STDDEV_POP", [0, 390_050], 195_025],
-])("%s of the integers %j is %i", (name, numbers, expected) => {
-  const fn = functionOf(name, false, [], intType);
-  expect(fn.result(addAll(fn, numbers))).toBe(expected);
-});
 
 test("the variance of equal values is 0 after an update", () => {
   const fn = functionOf("VAR_POP", true);

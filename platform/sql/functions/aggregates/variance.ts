@@ -1,4 +1,5 @@
-// The aggregate functions for variances and standard deviations. They are computed in DOUBLE, updated with each row, and converted to the type of the argument.
+// The aggregate functions for variances and standard deviations. Those of integers are exact, except for their fraction.
+// The others are computed in DOUBLE, updated with each row, and converted to the type of the argument.
 import type { CountChanged } from "../../expressions/typed.ts";
 import {
   averageShape,
@@ -11,8 +12,9 @@ import {
   type SqlType,
   typeText,
 } from "../../types/index.ts";
-import type { Value } from "../../values/value.ts";
-import { numberCaster } from "../cast/numbers.ts";
+import type { Value, Whole } from "../../values/value.ts";
+import { whole } from "../../values/whole.ts";
+import { numberCaster, wrapInteger } from "../cast/numbers.ts";
 import {
   type AggregateArguments,
   type AggregateDefinition,
@@ -20,8 +22,9 @@ import {
   type Steps,
   type TypedAggregate,
 } from "./definition.ts";
-import { exactNegation, exactOf, exactProduct, exactSum, quotientOf, roundedOf } from "./exact-number.ts";
+import { exactOf, exactProduct, exactSum, quotientOf, roundedOf } from "./exact-number.ts";
 import { corrected, notFiniteSumOf, type RoundedAccumulator, tolerances, withExactTotals } from "./exact-totals.ts";
+import { integerRoot, integerTotalsOf, integerVariance, squaresTimesCount } from "./exact-variance.ts";
 import { onlyNumber } from "./numbers.ts";
 
 const accumulatorType = rowType([
@@ -36,6 +39,8 @@ interface Spread {
   readonly isRoot: boolean;
 }
 
+const divisorOf = (count: number, { isSample }: Spread): number => (isSample ? count - 1 : count);
+
 const resultTypeOf = (type: SqlType): SqlType =>
   type.kind === "DECIMAL" ? { kind: "DECIMAL", ...averageShape(type), nullable: true } : type;
 
@@ -43,6 +48,7 @@ function spread(call: AggregateArguments, kind: Spread): TypedAggregate {
   const { type } = onlyNumber(call);
   const make: TypedAggregate["make"] = (retracts, changed) => {
     const steps = spreadSteps(call.name, type, kind, changed);
+    if (isInteger(type)) return inPlace(withExactTotals(steps, integerSpread(call.name, type, kind, changed), changed));
     return inPlace(retracts ? withExactTotals(steps, roundedSpread(type), changed) : steps);
   };
   return { args: call.args, type: orNull(resultTypeOf(type)), make };
@@ -61,14 +67,10 @@ const roundedSpread = (type: SqlType): RoundedAccumulator => ({
       parts.fill(Number.NaN, 1, 3);
       return;
     }
-    const [sum, sumOfSquares] = totals;
+    const [sum] = totals;
     const [count, mean, squares] = parts;
-    const squaresTimesCount = exactSum(
-      exactProduct(exactOf(count!), sumOfSquares!),
-      exactNegation(exactProduct(sum, sum)),
-    );
     const rightMean = roundedOf(quotientOf(sum, count!));
-    const rightSquares = roundedOf(quotientOf(squaresTimesCount, count!));
+    const rightSquares = roundedOf(quotientOf(squaresTimesCount(totals, count!), count!));
     // The next value's distance from the mean enters the squares, so the mean must be right beside the deviation too.
     const meanScale = Math.min(Math.abs(rightMean), Math.sqrt(rightSquares / count!));
     parts[1] = corrected(mean!, rightMean, tolerances.DOUBLE * meanScale);
@@ -76,34 +78,44 @@ const roundedSpread = (type: SqlType): RoundedAccumulator => ({
   },
 });
 
-/**
- * Cuts the fraction off a variance of integers, unless only rounding errors keep it below the next integer, as in
- * 3.9999999999999982. The exact variance is a multiple of 1 / `denominator`, so a smaller gap is such an error.
- */
-function wholePartOf(variance: number, denominator: number): number {
-  const errorOfLastDigits = Math.min(1e-14 * variance, 0.001);
-  return Math.trunc(variance + Math.max(0.5 / denominator, errorOfLastDigits));
-}
+const overflowReason = (name: string, type: SqlType): string =>
+  `a result of ${name} does not fit ${typeText(orNull(type))}; CAST its values to DOUBLE`;
 
-/** Converts a result to its type, and counts it if more than its fraction is lost. */
+/** Converts a result to its type, and counts it if it is too large. */
 function resultCaster(name: string, type: SqlType, changed?: CountChanged): (number: number) => Value {
   const cast = numberCaster(doubleType, type)!;
-  const reason = `a result of ${name} does not fit ${typeText(orNull(type))}; CAST its values to DOUBLE`;
-  const isWhole = isInteger(type);
-  return (computed) => {
-    const number = isWhole ? Math.trunc(computed) : computed;
+  const reason = overflowReason(name, type);
+  return (number) => {
     const result = cast(number) ?? null;
     const hasOverflowed = result === Number.POSITIVE_INFINITY && Number.isFinite(number);
-    const fits = isWhole ? Number(result) === number : result !== null && !hasOverflowed;
-    if (!fits) changed?.(reason, `${number}`);
+    if (result === null || hasOverflowed) changed?.(reason, `${number}`);
     return result;
   };
 }
 
-function spreadSteps(name: string, type: SqlType, { isRoot, isSample }: Spread, changed?: CountChanged): Steps {
+/** The result of integers comes from their totals, because cutting the fraction off 3.9999999999999982 would give 3. */
+function integerSpread(name: string, type: SqlType, kind: Spread, changed?: CountChanged): RoundedAccumulator {
+  const cast = numberCaster(doubleType, type)!;
+  const reason = overflowReason(name, type);
+  return {
+    ...roundedSpread(type),
+    numberOf: (value) => value as Whole,
+    totalsOf: ([count, mean, squares]) => integerTotalsOf(count!, mean!, squares!),
+    exactResult(count, totals) {
+      const divisor = divisorOf(count, kind);
+      if (divisor <= 0) return null;
+      const variance = integerVariance(totals, count, divisor);
+      const result = whole(kind.isRoot ? integerRoot(variance) : variance);
+      if (wrapInteger(result, type.kind) === result) return result;
+      changed?.(reason, `${result}`);
+      return cast(Number(result))!;
+    },
+  };
+}
+
+function spreadSteps(name: string, type: SqlType, kind: Spread, changed?: CountChanged): Steps {
   const numberOf = numberCaster(type, doubleType)!;
   const resultOf = resultCaster(name, resultTypeOf(type), changed);
-  const isWhole = isInteger(type);
   return {
     name,
     accumulatorType,
@@ -139,12 +151,11 @@ function spreadSteps(name: string, type: SqlType, { isRoot, isSample }: Spread, 
       parts[2] = squares! + otherSquares! + (distance * distance * count! * otherCount!) / total;
     },
     result([count, , squares]): Value {
-      const divisor = (count as number) - (isSample ? 1 : 0);
+      const divisor = divisorOf(count as number, kind);
       if (divisor <= 0) return null;
       // Rounding errors can have left a sum of squares below 0 in the state of an earlier release.
-      const computed = Math.max(squares as number, 0) / divisor;
-      const variance = isWhole ? wholePartOf(computed, (count as number) * divisor) : computed;
-      return resultOf(isRoot ? Math.sqrt(variance) : variance);
+      const variance = Math.max(squares as number, 0) / divisor;
+      return resultOf(kind.isRoot ? Math.sqrt(variance) : variance);
     },
   };
 }
@@ -152,7 +163,7 @@ function spreadSteps(name: string, type: SqlType, { isRoot, isSample }: Spread, 
 const define = (names: readonly string[], about: string, kind: Spread): AggregateDefinition => ({
   names,
   forms: names.map((name) => `${name}([DISTINCT] number)`),
-  about: `${about} It is computed in DOUBLE, and converted to the type of the numbers.`,
+  about: `${about} It has the type of the numbers, and is computed in DOUBLE unless they are integers.`,
   type: (call) => spread(call, kind),
 });
 
