@@ -89,6 +89,10 @@ test.each([
   expect(fn.result(retractAll(fn, repeated(count, value), accumulator))).toBe(2500);
 });
 
+test("an earlier release's state with a mean of 0 keeps its squares", () => {
+  expect(functionOf("VAR_POP", false, [], intType).result([2, 0, 18])).toBe(9);
+});
+
 test("squares that an earlier release has left below 0 give a deviation of 0", () => {
   expect(functionOf("STDDEV_POP", true, [], intType).result([2, 5, -8])).toBe(0);
 });

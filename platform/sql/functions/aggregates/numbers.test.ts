@@ -91,7 +91,14 @@ test("a variance is counted if it is too large for its type, but not if it only 
 test("a FLOAT variance that becomes infinite is counted", () => {
   const reasons: string[] = [];
   const fn = functionOf("VAR_POP", false, reasons, { kind: "FLOAT", nullable: true });
-  expect([fn.result(addAll(fn, [2e38, 3e38])), reasons.length]).toEqual([infinity, 1]);
+  expect(fn.result(addAll(fn, [2e38, 3e38]))).toBe(infinity);
+  expect(reasons).toEqual(["a result of VAR_POP does not fit FLOAT; CAST its values to DOUBLE"]);
+});
+
+test("a DOUBLE deviation keeps its fraction, and is not counted", () => {
+  const reasons: string[] = [];
+  const fn = functionOf("STDDEV_POP", false, reasons);
+  expect([fn.result(addAll(fn, [0, 3])), reasons]).toEqual([1.5, []]);
 });
 
 test("a DECIMAL variance that becomes NULL is counted", () => {
