@@ -7,7 +7,7 @@ import { ApiKey, ErrorCode, type FetchRequestInit, type FetchResponse } from "@b
 import { MemoryDisk } from "@blumfeld/host/disk";
 import { smallReadBytesMax, systemTimers, turnReadBytesMax } from "@blumfeld/host/process";
 import { readBatches } from "@blumfeld/testing/support/wire/batches.ts";
-import { afterEach, describe, expect, it, vi } from "vitest";
+import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { BrokerFixture, type FixtureClient, type FixtureOptions } from "../test-support/broker-fixture.ts";
 import { FetchItem } from "./fetch-item.ts";
 import { FetchSessionCache, nextSessionEpoch, sessionEvictionMs } from "./fetch-session.ts";
@@ -59,6 +59,13 @@ describe("fetch", () => {
   async function start(options: FixtureOptions = {}): Promise<FixtureClient> {
     fixture = await BrokerFixture.start({ topics: [{ name: "t", partitionCount: 4 }], ...options });
     return fixture.client();
+  }
+
+  /** At the pace of system tests, the scrubber would soon add its own reads to those that the disk counts. */
+  function startWithoutScrubbing(disk: Disk): Promise<FixtureClient> {
+    vi.stubEnv("BLUMFELD_HOUSEKEEPING_MS", "");
+    onTestFinished(() => void vi.unstubAllEnvs());
+    return start({ disk });
   }
 
   async function produce(client: FixtureClient, index: number, records: Buffer, isFine = true): Promise<void> {
@@ -276,7 +283,7 @@ describe("fetch", () => {
 
   it("reads what is cold on the pool, and answers 56 where it cannot be read", async () => {
     const disk = coldDisk();
-    const client = await start({ disk });
+    const client = await startWithoutScrubbing(disk);
     const value = "x".repeat(200_000);
     for (let index = 0; index < 5; index++) await produce(client, 0, batch(value));
     const log = fixture!.broker.parts.partitions.get("t", 0)!.log!;
@@ -318,7 +325,7 @@ describe("fetch", () => {
 
   it.each([true, false])("lets others in between the pieces of a large read, written lately: %s", async (isRecent) => {
     const disk = coldDisk();
-    const client = await start({ disk });
+    const client = await startWithoutScrubbing(disk);
     const value = randomBytes(450_000).toString("hex");
     for (let index = 0; index < 12; index++) await produce(client, 0, batch(value + index));
     const log = fixture!.broker.parts.partitions.get("t", 0)!.log!;
