@@ -6,6 +6,7 @@ import { inputFile } from "@blumfeld/testing/support/sql-input-file.ts";
 import { expect, test } from "vitest";
 import { compare } from "./test-support/compare.ts";
 import { DividedJob } from "./test-support/divided-job.ts";
+import { withExactDeviations } from "./test-support/exact-deviations.ts";
 import type { GoldenCase } from "./test-support/golden-case.ts";
 import { ownAnswers } from "./test-support/own-answers.ts";
 import { type CreateJob, inputOf, runCase } from "./test-support/run-case.ts";
@@ -33,7 +34,7 @@ for (const { all, isSkipped } of [
   ...sets,
   { all: flinkTestObjects<GoldenCase>("program-cases.jsonl"), isSkipped: false },
 ]) {
-  const cases = all.filter(isComparable);
+  const cases = all.filter(isComparable).map(withExactDeviations);
 
   test.skipIf(isSkipped).each(cases)("$id has Flink's result, also if it is rescaled", (each) => {
     const createJob = dividedJobs(cases.indexOf(each));

@@ -3,6 +3,7 @@ import { inputFile } from "@blumfeld/testing/support/sql-input-file.ts";
 import { describe, expect, test } from "vitest";
 import { compare } from "./test-support/compare.ts";
 import { disturbedDifferences } from "./test-support/disturbed.ts";
+import { withExactDeviations } from "./test-support/exact-deviations.ts";
 import type { ChangeItem, GoldenAnswer, GoldenCase } from "./test-support/golden-case.ts";
 import { earlyWatermarks, ownAnswers } from "./test-support/own-answers.ts";
 import { runCase } from "./test-support/run-case.ts";
@@ -18,7 +19,7 @@ function withAnswer(each: GoldenCase, all: readonly GoldenCase[]): GoldenCase {
 }
 
 function compareAll(all: readonly GoldenCase[], isSkipped: boolean): void {
-  const cases = all.filter(({ fault, id }) => fault === undefined && !ownAnswers.has(id));
+  const cases = all.filter(({ fault, id }) => fault === undefined && !ownAnswers.has(id)).map(withExactDeviations);
 
   test.skipIf(isSkipped).each(cases)("$id $note", (each) => {
     const { got, wanted } = compare(withAnswer(each, all), runCase(each, inputFile));
@@ -54,7 +55,7 @@ describe("cases whose answer is not Flink's", () => {
     ["aggregate-038", { 5: { b: "2" } }],
     ["aggregate-042", { 5: { b: "8" } }],
   ])("%s has the results of the remaining rows, where Flink's are wrong", (id, corrections) => {
-    const each = caseOf(tables, id);
+    const each = withExactDeviations(caseOf(tables, id));
     const columns = each.schema!.map(([name]) => name);
     const changelog = each.changelog!.map(([item, kind, ...values]): ChangeItem => {
       const madeByItem = kind === "-U" || kind === "-D" ? Number(item) - 1 : Number(item);
