@@ -41,6 +41,8 @@ export class FollowedCopy implements AsyncDisposable {
   readonly #connector: SourceConnector;
   #config: Config;
   #sent: SentMark | null = null;
+  /** The task's last error, also if it has tried again afterwards. */
+  #lastError: unknown = null;
   #offsets: { last: Position | null; milestone: Position | null } = { last: null, milestone: null };
   #running: { readonly task: SourceTask; readonly stop: AbortController; readonly done: Promise<void> } | null = null;
 
@@ -54,6 +56,7 @@ export class FollowedCopy implements AsyncDisposable {
     await this.stop();
     this.#config = { ...this.#config, ...settings };
     this.failure = null;
+    this.#lastError = null;
     const started = await startConnector(this.#connector, this.#config, silentLogger);
     const stop = new AbortController();
     const task = await this.#connector.startTask({
@@ -84,6 +87,7 @@ export class FollowedCopy implements AsyncDisposable {
         if (polled.some(({ isMilestone }) => isMilestone)) this.#offsets.milestone = this.#offsets.last;
         await this.onPolled(sent);
       } catch (error) {
+        this.#lastError = error;
         if (error instanceof RetriableError) continue;
         this.failure = error as Error;
         return;
@@ -130,7 +134,7 @@ export class FollowedCopy implements AsyncDisposable {
   async request(table: string, isRowsOnly = false) {
     const { id } = await eventually(async () => {
       const outcome = await this.#running!.task.resyncs!.request({ table, isRowsOnly });
-      if ("reason" in outcome) throw new Error(outcome.message);
+      if ("reason" in outcome) throw new Error(`${outcome.message} The task's last error: ${this.#lastError}`);
       return outcome;
     });
     return () =>
