@@ -61,8 +61,8 @@ describe("fetch", () => {
     return fixture.client();
   }
 
-  /** At the pace of system tests, the scrubber would soon add its own reads to those that the disk counts. */
-  function startWithoutScrubbing(disk: Disk): Promise<FixtureClient> {
+  /** Restores the scrubber's usual delay. In system tests it starts after a second, and the disk would count its reads. */
+  function startWithLateScrubber(disk: Disk): Promise<FixtureClient> {
     vi.stubEnv("BLUMFELD_HOUSEKEEPING_MS", "");
     onTestFinished(() => void vi.unstubAllEnvs());
     return start({ disk });
@@ -283,7 +283,7 @@ describe("fetch", () => {
 
   it("reads what is cold on the pool, and answers 56 where it cannot be read", async () => {
     const disk = coldDisk();
-    const client = await startWithoutScrubbing(disk);
+    const client = await startWithLateScrubber(disk);
     const value = "x".repeat(200_000);
     for (let index = 0; index < 5; index++) await produce(client, 0, batch(value));
     const log = fixture!.broker.parts.partitions.get("t", 0)!.log!;
@@ -325,7 +325,7 @@ describe("fetch", () => {
 
   it.each([true, false])("lets others in between the pieces of a large read, written lately: %s", async (isRecent) => {
     const disk = coldDisk();
-    const client = await startWithoutScrubbing(disk);
+    const client = await startWithLateScrubber(disk);
     const value = randomBytes(450_000).toString("hex");
     for (let index = 0; index < 12; index++) await produce(client, 0, batch(value + index));
     const log = fixture!.broker.parts.partitions.get("t", 0)!.log!;
