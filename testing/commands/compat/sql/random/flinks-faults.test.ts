@@ -119,3 +119,24 @@ test.each([
 ])("Flink's refusal of %s is excused only for its cause", (text, flinksError, isExcused) => {
   expect(isAllowed({ text, flinksError } as Parameters<typeof isAllowed>[0])).toBe(isExcused);
 });
+
+const planned = { error: { stage: "plan", message: "ValidationException: implicit type conversion" } };
+const computed = { type: "BOOLEAN", values: [] };
+
+test.each([
+  ["JSON_QUERY(m, '$')", computed, true],
+  ["JSON_QUERY(f, '$')", computed, false],
+  ["ROW(1, 'x') = ROW(100, f)", computed, true],
+  ["ROW(1, f) <> ROW(100, 'x')", computed, true],
+  ["ROW(1, 'x') = ROW(1, f)", computed, false],
+  ["ROW(1, 'x') = ROW(1, f)", planned, true],
+  ["ROW(1, ARRAY[1]) = ROW(100, f)", computed, false],
+  ["ROW(1, ARRAY[1]) = ROW(1, f)", planned, false],
+])("Blumfeld's refusal of %s is excused only for its cause", (expr, flinks, isExcused) => {
+  const columns = [
+    ["m", "DECIMAL(10, 2)"],
+    ["f", "FLOAT"],
+  ] as const;
+  const differences = differencesIn({ id: "", columns, rows: [], results: [{ expr, ...flinks }] }, isAllowed);
+  expect(differences).toEqual(isExcused ? [] : [expect.stringContaining("fails in the stage validate")]);
+});

@@ -13,6 +13,9 @@ import { distanceMsMax } from "@blumfeld/sql/values/calendar.ts";
 import type { PlainJson } from "@blumfeld/sql/values/plain-json.ts";
 import type { MapValue, Value } from "@blumfeld/sql/values/value.ts";
 
+/** The message for a comparison of two rows whose second fields are a text and a number, in either order. */
+const rowsOfTextAndNumber = String.raw`(?=.*\$1. (CHAR|VARCHAR|STRING))(?=.*\$1. (\w*INT\b|DECIMAL|FLOAT|DOUBLE))ROW<.*> cannot be compared`;
+
 /** Faults that are known by the description of the difference. */
 const described: readonly RegExp[] = [
   // Flink prints the entries of a map in the order of a hash table.
@@ -29,6 +32,14 @@ const described: readonly RegExp[] = [
   /Flink's: (EnforcerException|CompileException|NullPointerException)/,
   // Flink does not check the type of the JSON text, and reads the address of a Java object as JSON.
   /: fails in the stage validate: JSON_(QUERY|VALUE) cannot be called with (ARRAY|MAP|ROW|BINARY|VARBINARY|BYTES|TIMESTAMP)\b/,
+  // For the same reason, Flink reads the digits of a DECIMAL as JSON. For other numbers, its generated code does not compile.
+  /: fails in the stage validate: JSON_(QUERY|VALUE) cannot be called with DECIMAL\b/,
+  // Both refuse to compare rows that have a text and a number in the same field. Flink notices it only when it plans the query.
+  new RegExp(`: fails in the stage validate, not plan: ${rowsOfTextAndNumber}`),
+  // Flink's planner does not come to such a field if two different constants before it already decide the comparison.
+  new RegExp(
+    String.raw`ROW\((\d+), .* (=|<>) ROW\((?!\1,)\d+, .*: fails in the stage validate: ${rowsOfTextAndNumber}`,
+  ),
   // For a field of a value that is no row, Blumfeld marks the value with the field's name, and Flink may mark only the value.
   /: the error's place is (\d+,\d+),\d+,\d+, not \1,\d+,\d+: a value of type \w+ has no field/,
   // The expression has two errors, and Flink reports the other one.
