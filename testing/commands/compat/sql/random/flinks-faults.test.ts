@@ -110,17 +110,27 @@ test("only a variance of -1 stands for null", () => {
 const fractionRefusal = (type: string): string =>
   `SqlValidatorException: Cannot apply 'TIMESTAMPADD' to arguments of type 'TIMESTAMPADD(<INTERVAL DAY>, <${type}>, <DATE>)'`;
 const filterRefusal = "ParseException: Incorrect syntax near the keyword 'FILTER'";
+const countRefusal = "SqlValidatorException: Invalid number of arguments to function 'COUNT'";
+const duplicateRefusal = (name: string): string =>
+  `ValidationException: Field names must be unique. Found duplicates: [${name}]`;
 
 test.each([
   ["TIMESTAMPADD(DAY, d, x)", fractionRefusal("DOUBLE"), true],
   ["TIMESTAMPADD(DAY, s, x)", fractionRefusal("STRING"), false],
   ["JSON_ARRAYAGG(a) FILTER (WHERE b)", filterRefusal, true],
   ["COUNT(a) FILTER (WHERE b)", filterRefusal, false],
+  ["COUNT()", countRefusal, true],
+  ["COUNT(a, b)", countRefusal, false],
+  ['CAST(ASIN(2.5e0) AS FLOAT): is [["NaN"]]', "NumberFormatException: Infinite or NaN", true],
+  ["CAST(ASIN(2.5e0) AS FLOAT): is [[0]]", "NumberFormatException: Infinite or NaN", false],
+  ["SELECT window_start, MAX(ts) AS window_start", duplicateRefusal("window_start"), true],
+  ["SELECT a, a, MAX(ts) AS window_start", duplicateRefusal("a"), false],
 ])("Flink's refusal of %s is excused only for its cause", (text, flinksError, isExcused) => {
   expect(isAllowed({ text, flinksError } as Parameters<typeof isAllowed>[0])).toBe(isExcused);
 });
 
 const planned = { error: { stage: "plan", message: "ValidationException: implicit type conversion" } };
+const validated = { error: { stage: "validate", message: "SqlValidatorException: Cast function cannot convert" } };
 const computed = { type: "BOOLEAN", values: [] };
 
 test.each([
@@ -132,11 +142,20 @@ test.each([
   ["ROW(1, 'x') = ROW(1, f)", planned, true],
   ["ROW(1, ARRAY[1]) = ROW(100, f)", computed, false],
   ["ROW(1, ARRAY[1]) = ROW(1, f)", planned, false],
+  ["ROW(1, 'x') = ROW(1, f) OR ROW(2, f) = ROW(3, f)", computed, false],
+  ["COALESCE(-3, CAST(l AS INT))", computed, true],
+  ["COALESCE(f, CAST(l AS INT))", computed, false],
+  ["TIMESTAMPDIFF(YEAR, e, TO_TIMESTAMP_LTZ('a,b', 'hh:mm a'))", computed, true],
+  ["TIMESTAMPDIFF(YEAR, e, l)", computed, false],
+  ["ARRAY[JSON_ARRAY(e), CAST(e AS BYTES)]", validated, true],
+  ["JSON_ARRAY(e)", validated, false],
 ])("Blumfeld's refusal of %s is excused only for its cause", (expr, flinks, isExcused) => {
   const columns = [
     ["m", "DECIMAL(10, 2)"],
+    ["e", "DATE"],
+    ["l", "TIMESTAMP_LTZ(3)"],
     ["f", "FLOAT"],
   ] as const;
   const differences = differencesIn({ id: "", columns, rows: [], results: [{ expr, ...flinks }] }, isAllowed);
-  expect(differences).toEqual(isExcused ? [] : [expect.stringContaining("fails in the stage validate")]);
+  expect(differences).toEqual(isExcused ? [] : [expect.stringContaining("fails in the stage")]);
 });

@@ -14,7 +14,9 @@ import type { PlainJson } from "@blumfeld/sql/values/plain-json.ts";
 import type { MapValue, Value } from "@blumfeld/sql/values/value.ts";
 
 /** The message for a comparison of two rows whose second fields are a text and a number, in either order. */
-const rowsOfTextAndNumber = String.raw`(?=.*\$1. (CHAR|VARCHAR|STRING))(?=.*\$1. (\w*INT\b|DECIMAL|FLOAT|DOUBLE))ROW<.*> cannot be compared`;
+const rowsOfTextAndNumber = String.raw`(?=.*\$1. (CHAR|VARCHAR|STRING))(?=.*\$1. (\w*INT\b|DECIMAL|FLOAT|DOUBLE))ROW<.*> cannot be compared by (=|<>)`;
+/** An expression's only two rows, whose first fields are different constants. */
+const rowsOfDifferentConstants = String.raw`^(?!(?:.*ROW\(){3}).*ROW\((\d+), .* (=|<>) ROW\((?!\1,)\d+, `;
 
 /** Faults that are known by the description of the difference. */
 const described: readonly RegExp[] = [
@@ -37,9 +39,13 @@ const described: readonly RegExp[] = [
   // Both refuse to compare rows that have a text and a number in the same field. Flink notices it only when it plans the query.
   new RegExp(`: fails in the stage validate, not plan: ${rowsOfTextAndNumber}`),
   // Flink's planner does not come to such a field if two different constants before it already decide the comparison.
-  new RegExp(
-    String.raw`ROW\((\d+), .* (=|<>) ROW\((?!\1,)\d+, .*: fails in the stage validate: ${rowsOfTextAndNumber}`,
-  ),
+  new RegExp(`${rowsOfDifferentConstants}.*: fails in the stage validate: ${rowsOfTextAndNumber}`),
+  // Flink's planner drops what follows a constant in COALESCE, also a CAST that it refuses elsewhere.
+  /COALESCE\(-?\d[\d.e]*, (TRY_)?CAST\(.*: fails in the stage plan: \S+ cannot be converted to/,
+  // Both refuse the difference between a DATE and a TIMESTAMP_LTZ. Flink's planner drops the call if one is a constant NULL.
+  /TIMESTAMPDIFF\(.*TO_TIMESTAMP_LTZ\('[^']*', '[^']*'\).*: fails in the stage plan: TIMESTAMPDIFF takes a TIMESTAMP_LTZ only/,
+  // Both refuse a value without a JSON form when they plan the query. Flink first reports a type error in a call around it.
+  /^(?!JSON_).+JSON_(ARRAY|OBJECT)\(.*: fails in the stage plan, not validate: JSON_\w+ has no JSON form/,
   // For a field of a value that is no row, Blumfeld marks the value with the field's name, and Flink may mark only the value.
   /: the error's place is (\d+,\d+),\d+,\d+, not \1,\d+,\d+: a value of type \w+ has no field/,
   // The expression has two errors, and Flink reports the other one.
@@ -86,6 +92,12 @@ const crashes: readonly (readonly [text: RegExp, message: RegExp])[] = [
   [/OVERLAY\(/, /^StringIndexOutOfBoundsException: begin -2147\d{6},/],
   // TRY_CAST of NaN or Infinity to DECIMAL fails instead of giving NULL.
   [/TRY_CAST\(.* AS DECIMAL/, /^NumberFormatException: Character [NI] is neither a decimal digit/],
+  // Flink's planner cannot cast a constant NaN or Infinity, although a job can cast the same value of a column.
+  [/CAST\(.* AS FLOAT\).*: is .*(NaN|Infinity)/, /^NumberFormatException: Infinite or NaN/],
+  // Flink renames the second of two columns with one name, and then fails on the old name if it is a window's bound.
+  [/ AS window_(start|end)\b/, /^ValidationException: Field names must be unique. Found duplicates: \[window_/],
+  // No crash, but a choice: Blumfeld reads COUNT() as COUNT(*), and released programs may rely on that.
+  [/COUNT\(\)/, /^SqlValidatorException: Invalid number of arguments to function 'COUNT'/],
   // Flink has no code for the difference between a TIMESTAMP_LTZ and a TIMESTAMP.
   [/TIMESTAMPDIFF\(/, /^CodeGenException: TIMESTAMP_LTZ only supports diff between the same type/],
   // No crash, but a gap: in batch mode, Flink has no DISTINCT aggregates for GROUP BY TUMBLE(…), HOP(…) and SESSION(…).
