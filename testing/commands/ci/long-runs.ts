@@ -49,6 +49,8 @@ export const longRuns: readonly LongRun[] = [
       "apps/server",
     ],
     sources: ["testing/commands/costs", "testing/commands/distance"],
+    // On busy cores, requests that were sent side by side are counted as sequential round trips.
+    isAlone: true,
     full: check("costs"),
   },
   {
