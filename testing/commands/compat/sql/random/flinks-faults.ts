@@ -13,9 +13,9 @@ import { distanceMsMax } from "@blumfeld/sql/values/calendar.ts";
 import type { PlainJson } from "@blumfeld/sql/values/plain-json.ts";
 import type { MapValue, Value } from "@blumfeld/sql/values/value.ts";
 
-/** The message for a comparison of two rows whose second fields are a text and a number, in either order. */
+/** Matches the refusal to compare two rows whose second fields, named EXPR$1, are a string and a number, in either order. */
 const rowsOfTextAndNumber = String.raw`(?=.*\$1. (CHAR|VARCHAR|STRING))(?=.*\$1. (\w*INT\b|DECIMAL|FLOAT|DOUBLE))ROW<.*> cannot be compared by (=|<>)`;
-/** An expression's only two rows, whose first fields are different constants. */
+/** Matches a comparison of two rows that begin with different constants, if the expression has no third row. */
 const rowsOfDifferentConstants = String.raw`^(?!(?:.*ROW\(){3}).*ROW\((\d+), .* (=|<>) ROW\((?!\1,)\d+, `;
 
 /** Faults that are known by the description of the difference. */
@@ -34,11 +34,11 @@ const described: readonly RegExp[] = [
   /Flink's: (EnforcerException|CompileException|NullPointerException)/,
   // Flink does not check the type of the JSON text, and reads the address of a Java object as JSON.
   /: fails in the stage validate: JSON_(QUERY|VALUE) cannot be called with (ARRAY|MAP|ROW|BINARY|VARBINARY|BYTES|TIMESTAMP)\b/,
-  // For the same reason, Flink reads the digits of a DECIMAL as JSON. For other numbers, its generated code does not compile.
+  // Flink does not check the type of the JSON text, and reads the digits of a DECIMAL as JSON. For other numbers, its generated code does not compile.
   /: fails in the stage validate: JSON_(QUERY|VALUE) cannot be called with DECIMAL\b/,
   // Both refuse to compare rows that have a text and a number in the same field. Flink notices it only when it plans the query.
   new RegExp(`: fails in the stage validate, not plan: ${rowsOfTextAndNumber}`),
-  // Flink's planner does not come to such a field if two different constants before it already decide the comparison.
+  // Flink misses that type error if the rows begin with different constants, because its planner then knows the result.
   new RegExp(`${rowsOfDifferentConstants}.*: fails in the stage validate: ${rowsOfTextAndNumber}`),
   // Flink's planner drops what follows a constant in COALESCE, also a CAST that it refuses elsewhere.
   /COALESCE\(-?\d[\d.e]*, (TRY_)?CAST\(.*: fails in the stage plan: \S+ cannot be converted to/,
