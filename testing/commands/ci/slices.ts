@@ -102,6 +102,8 @@ export const slices: readonly Check[] = longRuns.flatMap(({ full, slice = full, 
     command,
     isForRelease: run.isForRelease === true || releaseSlices.has(name),
     isSearch: name === "sql-queries",
+    // A release needs a quarter of an hour of CPU time, so it misses its deadline if it has to share a core.
+    isAlone: run.isAlone === true || name === "deploy-release",
     needsDockerMachine: dockerMachineSlices.has(name),
   }));
 });
