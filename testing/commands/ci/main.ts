@@ -42,6 +42,7 @@ const usage = `.ci/run                  as many checks as fit into 30 minutes, t
 .ci/run times            writes this machine's times of the checks into testing/times.txt
 
 Seeds come from the commit's hash, so a commit's verdict can be repeated. The nightly run takes them from the date.
+"all" and "slice" repeat a check that has failed on this machine with the seed of that failure.
 
 "all" skips a check that has passed on this machine, unless a change since that commit can affect it.
 
@@ -88,7 +89,8 @@ const host: RunHost = {
   elapsedSeconds: () => (Date.now() - startedMs) / 1000,
   async runJob(job, deadlineSeconds) {
     // A new commit has a new seed, with which a failure could vanish although nothing has fixed it.
-    const [jobSeed = seed] = form === "all" ? job.flatMap(({ name }) => history.lastRunOf(name).failedSeed ?? []) : [];
+    const repeatsFailures = form === "all" || form === "slice";
+    const [jobSeed = seed] = repeatsFailures ? job.flatMap(({ name }) => history.lastRunOf(name).failedSeed ?? []) : [];
     const env = { BLUMFELD_SEED: String(jobSeed) };
     const result = await runJob(job, { cwd: projectDir, env, deadlineMs: deadlineSeconds * 1000 });
     mkdirSync(logsDir, { recursive: true });
