@@ -224,9 +224,10 @@ final class AdminChecks {
         Checks.fails(UnknownTopicOrPartitionException.class, () -> admin.createPartitions(Map.of("java-no-such-topic", NewPartitions.increaseTo(2))).all().get());
     }
 
+    /** The records have the current time, because the broker forgets a producer whose last record is older than a day. */
     private void fill(String name, int partition, int count) throws Exception {
         try (KafkaProducer<byte[], byte[]> producer = fixture.producer()) {
-            for (int i = 0; i < count; i++) producer.send(new ProducerRecord<>(name, partition, 1_700_000_000_000L + i, null, Checks.bytes("value " + i)));
+            for (int i = 0; i < count; i++) producer.send(new ProducerRecord<>(name, partition, null, Checks.bytes("value " + i)));
             producer.flush();
         }
     }
