@@ -32,6 +32,15 @@ test("a failure voids the earlier pass, and keeps its seed", () => {
   expect(history.lastRunOf(check.name)).toEqual({ endedMs: 20, failedSeed: 7, time });
 });
 
+test("only a pass with the seed of a failure clears that seed", () => {
+  history.record(check, bad, "second", 7);
+  history.record(check, bad, "third");
+  history.record(check, good, "third", 8);
+  expect(history.lastRunOf(check.name).failedSeed).toBe(7);
+  history.record(check, good, "third", 7);
+  expect(history.lastRunOf(check.name).failedSeed).toBeUndefined();
+});
+
 test.each([good, bad])("a run on uncommitted changes leaves the pass as it is", (result) => {
   history.record(check, result, null);
   expect(history.lastRunOf(check.name).pass).toEqual(pass);

@@ -18,7 +18,7 @@ export interface LastRun {
   readonly endedMs: number;
   /** This is absent unless the last run on a commit has passed. */
   readonly pass?: Pass;
-  /** The seed of the last run on a commit, if that has failed. */
+  /** The seed of a run that has failed on a commit. It stays until the check passes with this seed. */
   readonly failedSeed?: number;
   /** The time of the last run that passed. */
   readonly time?: CheckTime;
@@ -79,7 +79,8 @@ export class CheckHistory {
     try {
       let { failedSeed, pass, time } = this.lastRunOf(name);
       if (commit !== null) pass = failed === 0 ? { commit, command, caseCount: passed } : undefined;
-      if (commit !== null) failedSeed = failed === 0 ? undefined : seed;
+      if (commit !== null && failed > 0) failedSeed ??= seed;
+      if (commit !== null && failed === 0 && seed === failedSeed) failedSeed = undefined;
       if (failed === 0) time = { seconds, cpuSeconds };
       mkdirSync(this.#folder, { recursive: true });
       writeFileSync(`${file}.${process.pid}`, JSON.stringify({ endedMs: this.#wallMs(), pass, failedSeed, time }));

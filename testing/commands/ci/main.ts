@@ -91,6 +91,7 @@ const host: RunHost = {
     // A new commit has a new seed, with which a failure could vanish although nothing has fixed it.
     const repeatsFailures = form === "all" || form === "slice";
     const [jobSeed = seed] = repeatsFailures ? job.flatMap(({ name }) => history.lastRunOf(name).failedSeed ?? []) : [];
+    if (jobSeed !== seed) say(`       ${job[0]!.name} gets the seed of an earlier failure, ${jobSeed}.`);
     const env = { BLUMFELD_SEED: String(jobSeed) };
     const result = await runJob(job, { cwd: projectDir, env, deadlineMs: deadlineSeconds * 1000 });
     mkdirSync(logsDir, { recursive: true });
