@@ -21,6 +21,7 @@ import { hasSameEffect } from "./random/effect.ts";
 import { randomExpressions } from "./random/expressions.ts";
 import {
   isAllowed,
+  mayKeepWithdrawnRows,
   withoutClock,
   withoutNullLags,
   withoutZeroVariances,
@@ -55,6 +56,8 @@ function differencesOf(answer: Answer): readonly string[] {
   const { got, wanted } = compare(flinks, { ...ours, results });
   if (isDeepStrictEqual(got, wanted) || hasSameEffect(results[0], flinks)) return [];
   if (!ours.error && differsByCutVariances(results[0], flinks)) return [];
+  const hasSameSchema = !answer.error && !ours.error && isDeepStrictEqual(results[0]?.schema, flinks.schema);
+  if (hasSameSchema && mayKeepWithdrawnRows(answer)) return [];
   const reasons = [ours.error && `ours: ${ours.error.message}`, answer.error && `Flink's: ${answer.error.message}`];
   const why = reasons.filter((reason) => reason).join("; ");
   const text = `${answer.query}: ${JSON.stringify(got)} instead of ${JSON.stringify(wanted)}${why && ` (${why})`}`;

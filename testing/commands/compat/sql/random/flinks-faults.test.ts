@@ -3,7 +3,7 @@
 import { differencesIn } from "@blumfeld/sql/expressions/test-support/golden-expressions.ts";
 import type { PlainJson } from "@blumfeld/sql/values/plain-json.ts";
 import { expect, test } from "vitest";
-import { isAllowed, withTrueSamples } from "./flinks-faults.ts";
+import { isAllowed, mayKeepWithdrawnRows, withTrueSamples } from "./flinks-faults.ts";
 
 /** How many differences are left if Flink gives `flinks` for an expression of the column `x`. */
 function differenceCount(expr: string, types: readonly [x: string, result: string], x: PlainJson, flinks: PlainJson) {
@@ -49,6 +49,9 @@ test.each<[string, readonly [string, string], Pair, Pair]>([
   ["'a' IN (x)", ["STRING", "BOOLEAN"], ["ab", true], ["ba", true]],
   ["'a ' IN (x)", ["STRING", "BOOLEAN"], ["a b", true], ["", true]],
   ["ARRAY_CONTAINS(ARRAY['a'], x)", ["CHAR(2)", "BOOLEAN NOT NULL"], ["ab", true], ["ba", true]],
+  ["ROUND(2.45, x)", ["INT", "DECIMAL(3, 2)"], [1, "2.5"], [1, "2.4"]],
+  ["ROUND(10.25, x)", ["INT", "DECIMAL(4, 2)"], [0, "10"], [0, "1"]],
+  ["ROUND(9.95, x)", ["INT", "DECIMAL(3, 2)"], [1, "10.0"], [null, "9.0"]],
   ["LOCATE('a', 'a', x)", ["INT", "INT"], [-2_147_483_648, 0], [-1, 0]],
 ])("%s", (expr, types, withCause, withoutCause) => {
   expect(differenceCount(expr, types, ...withCause)).toBe(0);
@@ -121,12 +124,29 @@ test.each([
   ["COUNT(a) FILTER (WHERE b)", filterRefusal, false],
   ["COUNT()", countRefusal, true],
   ["COUNT(a, b)", countRefusal, false],
-  ['CAST(ASIN(2.5e0) AS FLOAT): is [["NaN"]]', "NumberFormatException: Infinite or NaN", true],
-  ["CAST(ASIN(2.5e0) AS FLOAT): is [[0]]", "NumberFormatException: Infinite or NaN", false],
   ["SELECT window_start, MAX(ts) AS window_start", duplicateRefusal("window_start"), true],
   ["SELECT a, a, MAX(ts) AS window_start", duplicateRefusal("a"), false],
 ])("Flink's refusal of %s is excused only for its cause", (text, flinksError, isExcused) => {
   expect(isAllowed({ text, flinksError } as Parameters<typeof isAllowed>[0])).toBe(isExcused);
+});
+
+test.each([
+  ["CAST(ASIN(2.5e0) AS FLOAT)", 0],
+  ["CAST(ASIN(0e0) AS FLOAT)", 1],
+])("Flink's refusal of a NaN leaves %s with %i differences", (expr, count) => {
+  const error = { stage: "plan", message: "NumberFormatException: Infinite or NaN" };
+  expect(differencesIn({ id: "", results: [{ expr, error }] }, isAllowed)).toHaveLength(count);
+});
+
+test.each([
+  ["streaming", "LIMIT 1 OFFSET 1", "-D", true],
+  ["streaming", "LIMIT 1 OFFSET 1", "+U", true],
+  ["streaming", "LIMIT 1 OFFSET 1", "+I", false],
+  ["streaming", "LIMIT 1", "-D", false],
+  ["batch", "LIMIT 1 OFFSET 1", "-D", false],
+] as const)("whether Flink may keep withdrawn rows in %s mode with %s after %s", (mode, limit, kind, mayKeep) => {
+  const query = `SELECT a FROM t ORDER BY a ${limit}`;
+  expect(mayKeepWithdrawnRows({ id: "", setup: [], mode, query, sources: { t: [[kind, 1]] } })).toBe(mayKeep);
 });
 
 const planned = { error: { stage: "plan", message: "ValidationException: implicit type conversion" } };
@@ -144,6 +164,8 @@ test.each([
   ["ROW(1, ARRAY[1]) = ROW(1, f)", planned, false],
   ["ROW(1, 'x') = ROW(1, f) OR ROW(2, f) = ROW(3, f)", computed, false],
   ["COALESCE(-3, CAST(l AS INT))", computed, true],
+  ["COALESCE(-1e-3, CAST(l AS INT))", computed, true],
+  ["COALESCE(-3, CAST(f AS INT)) + CAST(l AS INT)", computed, false],
   ["COALESCE(f, CAST(l AS INT))", computed, false],
   ["TIMESTAMPDIFF(YEAR, e, TO_TIMESTAMP_LTZ('a,b', 'hh:mm a'))", computed, true],
   ["TIMESTAMPDIFF(YEAR, e, l)", computed, false],

@@ -10,7 +10,7 @@ import { casterOf } from "@blumfeld/sql/functions/cast/caster.ts";
 import type { ChangeItem, GoldenAnswer, GoldenCase } from "@blumfeld/sql/plan/test-support/golden-case.ts";
 import { isBinary, isCharacter, isConstructed, isNumeric } from "@blumfeld/sql/types/index.ts";
 import { distanceMsMax } from "@blumfeld/sql/values/calendar.ts";
-import type { PlainJson } from "@blumfeld/sql/values/plain-json.ts";
+import { type PlainJson, toPlainJson } from "@blumfeld/sql/values/plain-json.ts";
 import type { MapValue, Value } from "@blumfeld/sql/values/value.ts";
 
 /** Matches the refusal to compare two rows whose second fields, named EXPR$1, are a string and a number, in either order. */
@@ -24,12 +24,8 @@ const described: readonly RegExp[] = [
   /: is printed as .*\{.*=.*\}/,
   // ROUND and TRUNCATE of NaN and Infinity fail in Flink.
   /(ROUND|TRUNCATE)\(.*(NaN|Infinity).*does not fail in the stage run/,
-  // ROUND and TRUNCATE of a DECIMAL, if the number of digits is not a constant: Flink's result may have fewer digits after the point than its type says.
-  /^(ROUND|TRUNCATE)\(.*: is \[/,
   // Flink splits a character past U+FFFF into two halves.
   /JSON_QUOTE\(.*\\ud8.*, not .*\\u1[0-9a-f]{4}\\+ud/,
-  // In Flink, a streaming query with OFFSET returns more rows than LIMIT allows.
-  /LIMIT \d+ OFFSET/,
   // LAG writes a null into a column that Flink takes for NOT NULL, or Flink generates Java code that does not compile.
   /Flink's: (EnforcerException|CompileException|NullPointerException)/,
   // Flink does not check the type of the JSON text, and reads the address of a Java object as JSON.
@@ -41,7 +37,7 @@ const described: readonly RegExp[] = [
   // Flink misses that type error if the rows begin with different constants, because its planner then knows the result.
   new RegExp(`${rowsOfDifferentConstants}.*: fails in the stage validate: ${rowsOfTextAndNumber}`),
   // Flink's planner drops what follows a constant in COALESCE, also a CAST that it refuses elsewhere.
-  /COALESCE\(-?\d[\d.e]*, (TRY_)?CAST\(.*: fails in the stage plan: \S+ cannot be converted to/,
+  /^(?!(?:.*CAST\(){2}.*: fails).*COALESCE\(-?\d[\d.e-]*, (TRY_)?CAST\(.*: fails in the stage plan: \S+ cannot be converted to/,
   // Both refuse the difference between a DATE and a TIMESTAMP_LTZ. Flink's planner drops the call if one is a constant NULL.
   /TIMESTAMPDIFF\(.*TO_TIMESTAMP_LTZ\('[^']*', '[^']*'\).*: fails in the stage plan: TIMESTAMPDIFF takes a TIMESTAMP_LTZ only/,
   // Both refuse a value without a JSON form when they plan the query. Flink first reports a type error in a call around it.
@@ -93,7 +89,7 @@ const crashes: readonly (readonly [text: RegExp, message: RegExp])[] = [
   // TRY_CAST of NaN or Infinity to DECIMAL fails instead of giving NULL.
   [/TRY_CAST\(.* AS DECIMAL/, /^NumberFormatException: Character [NI] is neither a decimal digit/],
   // Flink's planner cannot cast a constant NaN or Infinity, although a job can cast the same value of a column.
-  [/CAST\(.* AS FLOAT\).*: is .*(NaN|Infinity)/, /^NumberFormatException: Infinite or NaN/],
+  [/CAST\(.* AS FLOAT\).*: is \[.*(NaN|Infinity).*\], and does not fail/, /^NumberFormatException: Infinite or NaN/],
   // Flink renames the second of two columns with one name, and then fails on the old name if it is a window's bound.
   [/ AS window_(start|end)\b/, /^ValidationException: Field names must be unique. Found duplicates: \[window_/],
   // No crash, but a choice: Blumfeld reads COUNT() as COUNT(*), and released programs may rely on that.
@@ -212,6 +208,18 @@ function mayBeFiller(step: Step, { flinks, steps }: DifferingRow): boolean {
 const roundsNullDate = ({ args: [date], name }: Step): boolean =>
   (name === "FLOOR" || name === "CEIL") && isDated(date!.type) && date!.value === null;
 
+const withoutTrailingZeros = (decimal: string): string => decimal.replace(/(\.\d*?)0*$/, "$1").replace(/\.$/, "");
+
+/**
+ * Whether Flink's result of rounding a DECIMAL only ignores its type: it is the same number with fewer digits after the point, or it has more digits before the
+ * point than the type holds, which makes it NULL in Blumfeld.
+ */
+function ignoresDecimalType({ type, value }: Step, flinks: PlainJson): boolean {
+  if (type.kind !== "DECIMAL" || typeof flinks !== "string") return false;
+  if (value === null) return /\d+/.exec(flinks)![0].length > type.precision - type.scale;
+  return withoutTrailingZeros(flinks) === withoutTrailingZeros(String(toPlainJson(value!, type)));
+}
+
 /** Calls for which Flink's value is wrong. A row may differ only if one of its calls is such a call, with such arguments. */
 const wrongCalls: readonly ((step: Step, row: DifferingRow) => boolean)[] = [
   // Flink prints the entries of a map in the order of a hash table.
@@ -223,6 +231,13 @@ const wrongCalls: readonly ((step: Step, row: DifferingRow) => boolean)[] = [
   (step) => yearAt(msIn(step)) < -4800,
   // More than 273,000 years from 1970, Blumfeld gives NULL. Flink goes farther, until its months or days overflow.
   (step) => makesNull(step) && Math.abs(aimedMs(step)) > distanceMsMax,
+  // If the number of digits is not a literal, Flink does not fit the result of ROUND and TRUNCATE to its type.
+  (step, { flinks, steps }) =>
+    step === steps[0] &&
+    (step.name === "ROUND" || step.name === "TRUNCATE") &&
+    step.args.length === 2 &&
+    step.args[1]!.name !== "literal" &&
+    ignoresDecimalType(step, flinks),
   // The hours, minutes and seconds of a DATE are 0. Flink takes its days for milliseconds.
   ({ args: [from], name, value }) => name === "EXTRACT" && from!.type.kind === "DATE" && value === 0,
   // For a text that does not fit the pattern, Flink's TO_DATE gives a day in the year 1705471, which some functions cut to 5471. If the expression gives a date
@@ -292,6 +307,12 @@ export function isAllowed({ flinksError, rows, text }: Difference): boolean {
   if (flinksError !== undefined) return crashes.some(([part, message]) => part.test(text) && message.test(flinksError));
   return rows?.every(isFlinksFaultIn) ?? false;
 }
+
+/** Whether a streaming query with OFFSET reads updates or deletions. Flink may then keep withdrawn rows in the result, also more than LIMIT allows. */
+export const mayKeepWithdrawnRows = ({ mode, query = "", sources }: GoldenCase): boolean =>
+  mode === "streaming" &&
+  /LIMIT \d+ OFFSET/.test(query) &&
+  Object.values(sources).some((items) => typeof items !== "string" && items.some(([kind]) => /^(-|\+U)/.test(kind)));
 
 /** Replaces the values for which `isUnknown` is true by null, in the changes and in the rows that are left. */
 function withNulls<Answer extends GoldenAnswer>(
