@@ -29,16 +29,19 @@ test("another clone sees when a check last ran and where it passed, and an empty
 
 test("a failure voids the earlier pass, and keeps its seed", () => {
   history.record(check, bad, "second", 7);
-  expect(history.lastRunOf(check.name)).toEqual({ endedMs: 20, failedSeed: 7, time });
+  expect(history.lastRunOf(check.name)).toEqual({ endedMs: 20, failedSeeds: [7], time });
 });
 
 test("only a pass with the seed of a failure clears that seed", () => {
   history.record(check, bad, "second", 7);
   history.record(check, bad, "third");
-  history.record(check, good, "third", 8);
-  expect(history.lastRunOf(check.name).failedSeed).toBe(7);
+  history.record(check, bad, "third", 8);
+  history.record(check, good, "third", 9);
+  expect(history.lastRunOf(check.name).failedSeeds).toEqual([8, 7]);
   history.record(check, good, "third", 7);
-  expect(history.lastRunOf(check.name).failedSeed).toBeUndefined();
+  expect(history.lastRunOf(check.name).failedSeeds).toEqual([8]);
+  history.record(check, good, "third", 8);
+  expect(history.lastRunOf(check.name).failedSeeds).toBeUndefined();
 });
 
 test.each([good, bad])("a run on uncommitted changes leaves the pass as it is", (result) => {

@@ -18,8 +18,8 @@ export interface LastRun {
   readonly endedMs: number;
   /** This is absent unless the last run on a commit has passed. */
   readonly pass?: Pass;
-  /** The seed of a run that has failed on a commit. It stays until the check passes with this seed. */
-  readonly failedSeed?: number;
+  /** The seeds of the runs that have failed on a commit. Each stays until the check passes with it. */
+  readonly failedSeeds?: readonly number[];
   /** The time of the last run that passed. */
   readonly time?: CheckTime;
 }
@@ -77,13 +77,16 @@ export class CheckHistory {
   ): void {
     const file = this.#fileOf(name);
     try {
-      let { failedSeed, pass, time } = this.lastRunOf(name);
+      let { failedSeeds = [], pass, time } = this.lastRunOf(name);
       if (commit !== null) pass = failed === 0 ? { commit, command, caseCount: passed } : undefined;
-      if (commit !== null && failed > 0) failedSeed ??= seed;
-      if (commit !== null && failed === 0 && seed === failedSeed) failedSeed = undefined;
+      if (commit !== null && seed !== undefined) {
+        const others = failedSeeds.filter((each) => each !== seed);
+        failedSeeds = failed === 0 ? others : [seed, ...others];
+      }
       if (failed === 0) time = { seconds, cpuSeconds };
       mkdirSync(this.#folder, { recursive: true });
-      writeFileSync(`${file}.${process.pid}`, JSON.stringify({ endedMs: this.#wallMs(), pass, failedSeed, time }));
+      const lastRun: LastRun = { endedMs: this.#wallMs(), pass, time, ...(failedSeeds.length > 0 && { failedSeeds }) };
+      writeFileSync(`${file}.${process.pid}`, JSON.stringify(lastRun));
       renameSync(`${file}.${process.pid}`, file);
     } catch (error) {
       console.warn(`The run of ${name} could not be remembered: ${error}`);

@@ -26,7 +26,7 @@ import { importersByFile } from "./import-graph.ts";
 import { allLongRuns } from "./long-runs.ts";
 import { changedPlan, completePlan, type Plan, plainPlan } from "./plans.ts";
 import { reportOf } from "./report.ts";
-import { runJob } from "./run-job.ts";
+import { nameOf, runJob } from "./run-job.ts";
 import { type Check, installation, judges, stageNames } from "./steps.ts";
 
 const usage = `.ci/run                  as many checks as fit into 30 minutes, the affected ones first
@@ -90,8 +90,10 @@ const host: RunHost = {
   async runJob(job, deadlineSeconds) {
     // A new commit has a new seed, with which a failure could vanish although nothing has fixed it.
     const repeatsFailures = form === "all" || form === "slice";
-    const [jobSeed = seed] = repeatsFailures ? job.flatMap(({ name }) => history.lastRunOf(name).failedSeed ?? []) : [];
-    if (jobSeed !== seed) say(`       ${job[0]!.name} gets the seed of an earlier failure, ${jobSeed}.`);
+    const [jobSeed = seed] = repeatsFailures
+      ? job.flatMap(({ name }) => history.lastRunOf(name).failedSeeds ?? [])
+      : [];
+    if (jobSeed !== seed) say(`       ${nameOf(job)} gets the seed of an earlier failure, ${jobSeed}.`);
     const env = { BLUMFELD_SEED: String(jobSeed) };
     const result = await runJob(job, { cwd: projectDir, env, deadlineMs: deadlineSeconds * 1000 });
     mkdirSync(logsDir, { recursive: true });
@@ -168,7 +170,12 @@ function report(plan: Plan, run: CiRun, hasEnded: boolean): boolean {
   const notes = [...(plan.notes ?? [])];
   // What ran on a changed tree proves nothing about the commit.
   const voided = run.rows.filter((row) => form === "all" && row.commit === null && row.failed === 0);
-  const omitted = [...run.open, ...voided.map(({ check }) => check)].filter((check) => check !== installation);
+  // A job has one seed, but its checks may have failed with several.
+  const unrepeated = run.rows.filter(
+    (row) => form === "all" && row.failed === 0 && history.lastRunOf(row.check.name).failedSeeds !== undefined,
+  );
+  const unproven = new Set([...voided, ...unrepeated].map(({ check }) => check));
+  const omitted = [...run.open, ...unproven].filter((check) => check !== installation);
   if (voided.length > 0) notes.push("The working tree changed during the run. Use a second clone for .ci/run all.");
   if (omitted.length > 0)
     notes.push(`To run what has not passed yet: .ci/run all${values.release ? " --release" : ""}`);

@@ -92,7 +92,7 @@ test("the reference cases are listed where they exist", () => {
 test("a whole list repeats a check that has passed only with another seed than that of its failure", async () => {
   const rest = checks.find(({ name }) => name === "rest")!;
   const pass = { commit: "parent", command: rest.command, caseCount: 9 };
-  const lastRunOf = () => ({ endedMs: 1, pass, failedSeed: 7, time: { seconds: 5, cpuSeconds: 3 } });
+  const lastRunOf = () => ({ endedMs: 1, pass, failedSeeds: [7], time: { seconds: 5, cpuSeconds: 3 } });
   const plan = await completePlan([rest], { lastRunOf, timesOf: () => new Map() }, async () => changeOf([]));
   expect(plan.checks).toEqual([rest]);
 });

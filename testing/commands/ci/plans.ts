@@ -44,8 +44,8 @@ export async function completePlan(
   const changes = new Map<string, Pick<Change, "affects"> | null>();
   const earlier: Row[] = [];
   for (const check of checks) {
-    const { failedSeed, pass, time } = history.lastRunOf(check.name);
-    if (pass?.command !== check.command || time === undefined || failedSeed !== undefined) continue;
+    const { failedSeeds, pass, time } = history.lastRunOf(check.name);
+    if (pass?.command !== check.command || time === undefined || failedSeeds !== undefined) continue;
     if (!changes.has(pass.commit)) changes.set(pass.commit, await changeSince(pass.commit));
     if (changes.get(pass.commit)?.affects(check) === false)
       earlier.push({ ...time, check, commit: pass.commit, passed: pass.caseCount, failed: 0 });
