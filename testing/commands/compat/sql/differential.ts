@@ -21,13 +21,13 @@ import { hasSameEffect } from "./random/effect.ts";
 import { randomExpressions } from "./random/expressions.ts";
 import {
   isAllowed,
-  mayKeepWithdrawnRows,
   withoutClock,
   withoutNullLags,
   withoutZeroVariances,
   withTrueSamples,
 } from "./random/flinks-faults.ts";
 import { randomQuery } from "./random/queries.ts";
+import { hasFaultyRows } from "./random/query-faults.ts";
 import { refusedQuery } from "./random/refused-queries.ts";
 
 export const queriesRun = "sql-queries";
@@ -56,8 +56,7 @@ function differencesOf(answer: Answer): readonly string[] {
   const { got, wanted } = compare(flinks, { ...ours, results });
   if (isDeepStrictEqual(got, wanted) || hasSameEffect(results[0], flinks)) return [];
   if (!ours.error && differsByCutVariances(results[0], flinks)) return [];
-  const hasSameSchema = !answer.error && !ours.error && isDeepStrictEqual(results[0]?.schema, flinks.schema);
-  if (hasSameSchema && mayKeepWithdrawnRows(answer)) return [];
+  if (!answer.error && !ours.error && hasFaultyRows(flinks, results[0]!)) return [];
   const reasons = [ours.error && `ours: ${ours.error.message}`, answer.error && `Flink's: ${answer.error.message}`];
   const why = reasons.filter((reason) => reason).join("; ");
   const text = `${answer.query}: ${JSON.stringify(got)} instead of ${JSON.stringify(wanted)}${why && ` (${why})`}`;

@@ -3,7 +3,7 @@
 import { differencesIn } from "@blumfeld/sql/expressions/test-support/golden-expressions.ts";
 import type { PlainJson } from "@blumfeld/sql/values/plain-json.ts";
 import { expect, test } from "vitest";
-import { isAllowed, mayKeepWithdrawnRows, withTrueSamples } from "./flinks-faults.ts";
+import { isAllowed, withTrueSamples } from "./flinks-faults.ts";
 
 /** How many differences are left if Flink gives `flinks` for an expression of the column `x`. */
 function differenceCount(expr: string, types: readonly [x: string, result: string], x: PlainJson, flinks: PlainJson) {
@@ -52,6 +52,7 @@ test.each<[string, readonly [string, string], Pair, Pair]>([
   ["ROUND(2.45, x)", ["INT", "DECIMAL(3, 2)"], [1, "2.5"], [1, "2.4"]],
   ["ROUND(10.25, x)", ["INT", "DECIMAL(4, 2)"], [0, "10"], [0, "1"]],
   ["ROUND(9.95, x)", ["INT", "DECIMAL(3, 2)"], [1, "10.0"], [null, "9.0"]],
+  ["ROUND(ROUND(9.95, x), 1)", ["INT", "DECIMAL(3, 1)"], [1, "10.0"], [2, "9.0"]],
   ["LOCATE('a', 'a', x)", ["INT", "INT"], [-2_147_483_648, 0], [-1, 0]],
 ])("%s", (expr, types, withCause, withoutCause) => {
   expect(differenceCount(expr, types, ...withCause)).toBe(0);
@@ -113,6 +114,8 @@ test("only a variance of -1 stands for null", () => {
 const fractionRefusal = (type: string): string =>
   `SqlValidatorException: Cannot apply 'TIMESTAMPADD' to arguments of type 'TIMESTAMPADD(<INTERVAL DAY>, <${type}>, <DATE>)'`;
 const filterRefusal = "ParseException: Incorrect syntax near the keyword 'FILTER'";
+const orderRefusal =
+  "ValidationException: Over Agg: The window rank function requires order by clause with non-constant fields.";
 const countRefusal = "SqlValidatorException: Invalid number of arguments to function 'COUNT'";
 const duplicateRefusal = (name: string): string =>
   `ValidationException: Field names must be unique. Found duplicates: [${name}]`;
@@ -122,6 +125,8 @@ test.each([
   ["TIMESTAMPADD(DAY, s, x)", fractionRefusal("STRING"), false],
   ["JSON_ARRAYAGG(a) FILTER (WHERE b)", filterRefusal, true],
   ["COUNT(a) FILTER (WHERE b)", filterRefusal, false],
+  ["ROW_NUMBER() OVER (ORDER BY b) AS r FROM t WHERE b IS NULL", orderRefusal, true],
+  ["ROW_NUMBER() OVER (ORDER BY a) AS r FROM t WHERE b IS NULL", orderRefusal, false],
   ["COUNT()", countRefusal, true],
   ["COUNT(a, b)", countRefusal, false],
   ["SELECT window_start, MAX(ts) AS window_start", duplicateRefusal("window_start"), true],
@@ -139,14 +144,13 @@ test.each([
 });
 
 test.each([
-  ["streaming", "LIMIT 1 OFFSET 1", "-D", true],
-  ["streaming", "LIMIT 1 OFFSET 1", "+U", true],
-  ["streaming", "LIMIT 1 OFFSET 1", "+I", false],
-  ["streaming", "LIMIT 1", "-D", false],
-  ["batch", "LIMIT 1 OFFSET 1", "-D", false],
-] as const)("whether Flink may keep withdrawn rows in %s mode with %s after %s", (mode, limit, kind, mayKeep) => {
-  const query = `SELECT a FROM t ORDER BY a ${limit}`;
-  expect(mayKeepWithdrawnRows({ id: "", setup: [], mode, query, sources: { t: [[kind, 1]] } })).toBe(mayKeep);
+  ["ROUND(m, CAST(1 AS INT))", "DECIMAL(10, 1)", 0],
+  ["ROUND(m, CAST(1 AS INT))", "DECIMAL(10, 1) NOT NULL", 1],
+  ["ROUND(m, 1)", "DECIMAL(10, 2)", 1],
+])("if Flink gives %s the type %s, there are %i differences", (expr, type, count) => {
+  const results = [{ expr, type, values: [] }];
+  const differences = differencesIn({ id: "", columns: [["m", "DECIMAL(10, 2)"]], rows: [], results }, isAllowed);
+  expect(differences).toHaveLength(count);
 });
 
 const planned = { error: { stage: "plan", message: "ValidationException: implicit type conversion" } };
@@ -166,6 +170,7 @@ test.each([
   ["COALESCE(-3, CAST(l AS INT))", computed, true],
   ["COALESCE(-1e-3, CAST(l AS INT))", computed, true],
   ["COALESCE(-3, CAST(f AS INT)) + CAST(l AS INT)", computed, false],
+  ["COALESCE(1, TRY_CAST(CAST(e AS TIMESTAMP_LTZ(3)) AS INT))", computed, true],
   ["COALESCE(f, CAST(l AS INT))", computed, false],
   ["TIMESTAMPDIFF(YEAR, e, TO_TIMESTAMP_LTZ('a,b', 'hh:mm a'))", computed, true],
   ["TIMESTAMPDIFF(YEAR, e, l)", computed, false],

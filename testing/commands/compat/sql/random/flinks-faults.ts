@@ -24,6 +24,8 @@ const described: readonly RegExp[] = [
   /: is printed as .*\{.*=.*\}/,
   // ROUND and TRUNCATE of NaN and Infinity fail in Flink.
   /(ROUND|TRUNCATE)\(.*(NaN|Infinity).*does not fail in the stage run/,
+  // This is a choice: Flink takes a CAST of a literal for a literal number of digits. Blumfeld keeps the type, which stored tables may have.
+  /^(ROUND|TRUNCATE)\(.*, (CAST\()+-?\d+( AS \w+\))+\): has the type DECIMAL\(\d+, \d+\)((?: NOT NULL)?), not DECIMAL\(\d+, \d+\)\4$/,
   // Flink splits a character past U+FFFF into two halves.
   /JSON_QUOTE\(.*\\ud8.*, not .*\\u1[0-9a-f]{4}\\+ud/,
   // LAG writes a null into a column that Flink takes for NOT NULL, or Flink generates Java code that does not compile.
@@ -37,7 +39,7 @@ const described: readonly RegExp[] = [
   // Flink misses that type error if the rows begin with different constants, because its planner then knows the result.
   new RegExp(`${rowsOfDifferentConstants}.*: fails in the stage validate: ${rowsOfTextAndNumber}`),
   // Flink's planner drops what follows a constant in COALESCE, also a CAST that it refuses elsewhere.
-  /^(?!(?:.*CAST\(){2}.*: fails).*COALESCE\(-?\d[\d.e-]*, (TRY_)?CAST\(.*: fails in the stage plan: \S+ cannot be converted to/,
+  /^(?!(?:.*(?<!CAST\()CAST\(){2}.*: fails).*COALESCE\(-?\d[\d.e-]*, (TRY_)?CAST\(.*: fails in the stage plan: \S+ cannot be converted to/,
   // Both refuse the difference between a DATE and a TIMESTAMP_LTZ. Flink's planner drops the call if one is a constant NULL.
   /TIMESTAMPDIFF\(.*TO_TIMESTAMP_LTZ\('[^']*', '[^']*'\).*: fails in the stage plan: TIMESTAMPDIFF takes a TIMESTAMP_LTZ only/,
   // Both refuse a value without a JSON form when they plan the query. Flink first reports a type error in a call around it.
@@ -77,7 +79,7 @@ const crashes: readonly (readonly [text: RegExp, message: RegExp])[] = [
   // Flink's planner computes a comparison of two constant rows, and then finds that the result has become NOT NULL.
   [/ROW\(.* (=|<>) /, /^AssertionError: Conversion to relational algebra failed to preserve datatypes/],
   // Flink tries to compute all of two billion digits, or their number overflows.
-  [/(ROUND|TRUNCATE)\(/, /^ArithmeticException: (BigInteger would overflow|Underflow)/],
+  [/(ROUND|TRUNCATE)\(/, /^ArithmeticException: (BigInteger would overflow|Underflow|Overflow)/],
   // Flink takes a missing key of MAP[…] for -1, which INSTR refuses.
   [/INSTR\(.*MAP\[/, /^IllegalArgumentException: nthAppearance must be positive/],
   // Flink computes all arguments of COALESCE, also an invalid one after the first value.
@@ -92,6 +94,11 @@ const crashes: readonly (readonly [text: RegExp, message: RegExp])[] = [
   [/CAST\(.* AS FLOAT\).*: is \[.*(NaN|Infinity).*\], and does not fail/, /^NumberFormatException: Infinite or NaN/],
   // Flink renames the second of two columns with one name, and then fails on the old name if it is a window's bound.
   [/ AS window_(start|end)\b/, /^ValidationException: Field names must be unique. Found duplicates: \[window_/],
+  // Flink's planner drops a column from ORDER BY if the condition leaves it only one value, and then misses an order.
+  [
+    /ORDER BY (\w+)( DESC)?\) AS r FROM t WHERE .*\b\1 (IS NULL|= )/,
+    /^ValidationException: Over Agg: The window rank function requires order by clause with non-constant fields/,
+  ],
   // No crash, but a choice: Blumfeld reads COUNT() as COUNT(*), and released programs may rely on that.
   [/COUNT\(\)/, /^SqlValidatorException: Invalid number of arguments to function 'COUNT'/],
   // Flink has no code for the difference between a TIMESTAMP_LTZ and a TIMESTAMP.
@@ -208,6 +215,12 @@ function mayBeFiller(step: Step, { flinks, steps }: DifferingRow): boolean {
 const roundsNullDate = ({ args: [date], name }: Step): boolean =>
   (name === "FLOOR" || name === "CEIL") && isDated(date!.type) && date!.value === null;
 
+const roundsToComputedDigits = ({ args: [, digits], name, type }: Step): boolean =>
+  (name === "ROUND" || name === "TRUNCATE") &&
+  type.kind === "DECIMAL" &&
+  digits !== undefined &&
+  digits.name !== "literal";
+
 const withoutTrailingZeros = (decimal: string): string => decimal.replace(/(\.\d*?)0*$/, "$1").replace(/\.$/, "");
 
 /**
@@ -232,12 +245,10 @@ const wrongCalls: readonly ((step: Step, row: DifferingRow) => boolean)[] = [
   // More than 273,000 years from 1970, Blumfeld gives NULL. Flink goes farther, until its months or days overflow.
   (step) => makesNull(step) && Math.abs(aimedMs(step)) > distanceMsMax,
   // If the number of digits is not a literal, Flink does not fit the result of ROUND and TRUNCATE to its type.
-  (step, { flinks, steps }) =>
-    step === steps[0] &&
-    (step.name === "ROUND" || step.name === "TRUNCATE") &&
-    step.args.length === 2 &&
-    step.args[1]!.name !== "literal" &&
-    ignoresDecimalType(step, flinks),
+  (step, { flinks, isOnlyPrinted, steps: [result] }) =>
+    roundsToComputedDigits(step) &&
+    !isOnlyPrinted &&
+    (ignoresDecimalType(result!, flinks) || (step !== result && makesNull(step))),
   // The hours, minutes and seconds of a DATE are 0. Flink takes its days for milliseconds.
   ({ args: [from], name, value }) => name === "EXTRACT" && from!.type.kind === "DATE" && value === 0,
   // For a text that does not fit the pattern, Flink's TO_DATE gives a day in the year 1705471, which some functions cut to 5471. If the expression gives a date
@@ -307,12 +318,6 @@ export function isAllowed({ flinksError, rows, text }: Difference): boolean {
   if (flinksError !== undefined) return crashes.some(([part, message]) => part.test(text) && message.test(flinksError));
   return rows?.every(isFlinksFaultIn) ?? false;
 }
-
-/** Whether a streaming query with OFFSET reads updates or deletions. Flink may then keep withdrawn rows in the result, also more than LIMIT allows. */
-export const mayKeepWithdrawnRows = ({ mode, query = "", sources }: GoldenCase): boolean =>
-  mode === "streaming" &&
-  /LIMIT \d+ OFFSET/.test(query) &&
-  Object.values(sources).some((items) => typeof items !== "string" && items.some(([kind]) => /^(-|\+U)/.test(kind)));
 
 /** Replaces the values for which `isUnknown` is true by null, in the changes and in the rows that are left. */
 function withNulls<Answer extends GoldenAnswer>(

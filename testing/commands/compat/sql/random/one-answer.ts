@@ -10,6 +10,11 @@ function withOrderOfArrival(each: GoldenCase): GoldenCase {
   return needsOrder ? { ...each, mode: "streaming" } : each;
 }
 
+/** In batch mode, Flink's GROUP BY HOP(…) can lose the last windows of a group if an aggregate keeps a string. Such queries run as streams. */
+function withAllHoppingWindows(each: GoldenCase): GoldenCase {
+  return /(MIN|MAX)\(b\).* GROUP BY .*HOP\(/.test(each.query!) ? { ...each, mode: "streaming" } : each;
+}
+
 /** The ORDER BY of a Top-N or a LIMIT over the rows of a table or of its windows. */
 const rowOrder = /(?<=ORDER BY )[\w, ]+?(?=\) AS r FROM (?:t\b|TABLE\()| LIMIT )/;
 
@@ -56,7 +61,11 @@ function withTrueExtremes(each: GoldenCase): GoldenCase {
 }
 
 export const withOneAnswer = (each: GoldenCase): GoldenCase =>
-  [withOrderOfArrival, withoutTies, withTrueVariance, withPromptGroupWindows, withTrueExtremes].reduce(
-    (changed, change) => change(changed),
-    each,
-  );
+  [
+    withOrderOfArrival,
+    withAllHoppingWindows,
+    withoutTies,
+    withTrueVariance,
+    withPromptGroupWindows,
+    withTrueExtremes,
+  ].reduce((changed, change) => change(changed), each);

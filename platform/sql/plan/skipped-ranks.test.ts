@@ -1,5 +1,6 @@
-// Flink keeps retracted rows in a streaming query with OFFSET, so a plain sort is the judge here.
+// Flink keeps retracted rows if a streaming Top-N skips its first ranks, so a plain sort is the judge here.
 import { seededRandom } from "@blumfeld/core/base";
+import { testSeeds } from "@blumfeld/testing/support/test-seeds.ts";
 import { expect, test } from "vitest";
 import type { InputItem } from "./test-support/golden-case.ts";
 import { runCase } from "./test-support/run-case.ts";
@@ -30,16 +31,25 @@ function randomChanges(seed: number, hasOldRows: boolean) {
 test.each([
   ["retractions", "", "I,UB,UA,D"],
   ["upserts", ", PRIMARY KEY (id) NOT ENFORCED", "I,UA,D"],
-])("LIMIT with OFFSET over %s leaves the rows of a sort", (_name, key, changelog) => {
+])("OFFSET and a range of ranks over %s leave the rows of a sort", (_name, key, changelog) => {
   const setup = [`CREATE TABLE t (id INT, score INT${key}) WITH ('connector' = 'rows', 'changelog' = '${changelog}')`];
-  for (let seed = 1; seed <= 24; seed++) {
+  for (const seed of testSeeds(24)) {
     const limit = 1 + (seed % 4);
     const offset = 1 + (seed % 3);
     const { changes, scores } = randomChanges(seed, changelog.includes("UB"));
-    const query = `SELECT id, score FROM t ORDER BY score DESC, id LIMIT ${limit} OFFSET ${offset}`;
-    const { error, results } = runCase({ id: "", mode: "streaming", setup, sources: { t: changes }, query }, () => []);
     const sorted = [...scores].sort(([id, score], [otherId, otherScore]) => otherScore - score || id - otherId);
-    expect(error).toBeNull();
-    expect(results[0]!.table!.toSorted(), `seed ${seed}`).toEqual(sorted.slice(offset, offset + limit).sort());
+    const queries = [
+      `SELECT id, score FROM t ORDER BY score DESC, id LIMIT ${limit} OFFSET ${offset}`,
+      `SELECT id, score FROM (SELECT *, ROW_NUMBER() OVER (ORDER BY score DESC, id) AS r FROM t)
+       WHERE r BETWEEN ${offset + 1} AND ${offset + limit}`,
+    ];
+    for (const query of queries) {
+      const { error, results } = runCase(
+        { id: "", mode: "streaming", setup, sources: { t: changes }, query },
+        () => [],
+      );
+      expect(error).toBeNull();
+      expect(results[0]!.table!.toSorted(), `seed ${seed}`).toEqual(sorted.slice(offset, offset + limit).sort());
+    }
   }
 });
