@@ -24,7 +24,7 @@ import {
 } from "./git-changes.ts";
 import { importersByFile } from "./import-graph.ts";
 import { allLongRuns } from "./long-runs.ts";
-import { changedPlan, completePlan, type Plan, plainPlan } from "./plans.ts";
+import { changedPlan, completePlan, type Plan, passesWithFailedSeeds, plainPlan } from "./plans.ts";
 import { reportOf } from "./report.ts";
 import { nameOf, runJob } from "./run-job.ts";
 import { type Check, installation, judges, stageNames } from "./steps.ts";
@@ -170,10 +170,7 @@ function report(plan: Plan, run: CiRun, hasEnded: boolean): boolean {
   const notes = [...(plan.notes ?? [])];
   // What ran on a changed tree proves nothing about the commit.
   const voided = run.rows.filter((row) => form === "all" && row.commit === null && row.failed === 0);
-  // A job has one seed, but its checks may have failed with several.
-  const unrepeated = run.rows.filter(
-    (row) => form === "all" && row.failed === 0 && history.lastRunOf(row.check.name).failedSeeds !== undefined,
-  );
+  const unrepeated = form === "all" ? passesWithFailedSeeds(run.rows, history) : [];
   const unproven = new Set([...voided, ...unrepeated].map(({ check }) => check));
   const omitted = [...run.open, ...unproven].filter((check) => check !== installation);
   if (voided.length > 0) notes.push("The working tree changed during the run. Use a second clone for .ci/run all.");

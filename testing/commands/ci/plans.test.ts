@@ -4,7 +4,7 @@ import { killTests } from "../seeded/kill-tests.ts";
 import { Change } from "./change.ts";
 import type { Pass } from "./check-history.ts";
 import { allChecks } from "./checks.ts";
-import { changedPlan, completePlan, plainPlan } from "./plans.ts";
+import { changedPlan, completePlan, passesWithFailedSeeds, plainPlan } from "./plans.ts";
 import { type Check, judges } from "./steps.ts";
 
 const near = "near.system.test.ts";
@@ -115,4 +115,14 @@ test("a whole list repeats a check that a commit affects, that has changed, or w
   expect(namesOf(plan.checks).sort()).toEqual(["ksql", "mqtt", "sql", "tier"]);
   expect(plan.earlier).toMatchObject([{ check: { name: "rest" }, commit: "parent", passed: 9, cpuSeconds: 3 }]);
   expect(plan.limitSeconds).toBeUndefined();
+});
+
+test("a pass does not count while its check has another failed seed", () => {
+  const rowOf = (name: string, failed: number) => {
+    const check = checks.find((each) => each.name === name)!;
+    return { check, commit: "head", passed: 1, failed, seconds: 5, cpuSeconds: 3 };
+  };
+  const rows = [rowOf("rest", 0), rowOf("mqtt", 0), rowOf("tier", 1)];
+  const lastRunOf = (name: string) => (name === "mqtt" ? { endedMs: 1 } : { endedMs: 1, failedSeeds: [7] });
+  expect(passesWithFailedSeeds(rows, { lastRunOf })).toEqual([rows[0]]);
 });

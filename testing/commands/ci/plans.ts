@@ -54,6 +54,11 @@ export async function completePlan(
   return { checks: longestFirst(open, history.timesOf(open)), earlier };
 }
 
+/** The passes of checks that must still be repeated with another seed. A job has one seed, but its checks may have failed with several. */
+export function passesWithFailedSeeds(rows: readonly Row[], history: Pick<CheckHistory, "lastRunOf">): Row[] {
+  return rows.filter(({ check, failed }) => failed === 0 && history.lastRunOf(check.name).failedSeeds !== undefined);
+}
+
 /** `.ci/run changed`: only what the change can affect. */
 export function changedPlan(checks: readonly Check[], change: Change, seed: number): Plan {
   if (change.files.length === 0) return { checks: [] };
